@@ -10,6 +10,7 @@ import io.keelmq.broker.simulation.clients.PopConsumer;
 import io.keelmq.broker.simulation.clients.Producer;
 import io.keelmq.broker.simulation.clients.Publisher;
 import io.keelmq.broker.simulation.clients.Rejecter;
+import io.keelmq.broker.simulation.clients.RemotingSender;
 import io.keelmq.broker.simulation.clients.Sender;
 import io.keelmq.broker.simulation.clients.StreamConsumer;
 import io.keelmq.broker.simulation.cluster.Cluster;
@@ -169,7 +170,10 @@ final class Applications {
   private void addProducer(UsedTopic topic, Client client, int queue) {
     String name = name("producer");
     Producer producer;
-    if (world.chance(0.5)) {
+    if (habits.contains(Scenario.Habit.REMOTING_SENDS)) {
+      int position = client.layout(topic.model()).positionOf(queue);
+      producer = new RemotingSender(client, name, topic.model(), position);
+    } else if (world.chance(0.5)) {
       producer = new Publisher(client, name, topic.model(), queue);
     } else if (!topic.mayGrow()) {
       producer =

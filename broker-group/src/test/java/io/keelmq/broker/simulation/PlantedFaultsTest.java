@@ -1,10 +1,15 @@
 package io.keelmq.broker.simulation;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.simulation.cluster.Tampering;
+import io.keelmq.broker.simulation.oracle.Model;
+import io.keelmq.broker.simulation.oracle.ModelTopic;
+import io.keelmq.broker.simulation.oracle.Place;
 import io.keelmq.broker.simulation.oracle.Promise;
+import io.keelmq.broker.simulation.oracle.Sent;
 import io.keelmq.broker.simulation.oracle.Violation;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -17,10 +22,12 @@ import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.GetChangesResponse;
 import io.keelmq.v1.ListMessageIdsRequest;
 import io.keelmq.v1.OpenConsumer;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -49,6 +56,19 @@ class PlantedFaultsTest {
                 SimulationTest.MANY_SEEDS);
 
     assertTrue(found.isPresent(), "no seed of the build breaks " + promise);
+  }
+
+  @Test
+  void findsSwappedRemotingSends() {
+    var model = new Model(EnumSet.of(Promise.STORED_IN_ORDER));
+    ModelTopic topic = model.addTopic("orders");
+    Sent first = model.sendOnce(topic, "sender");
+    Sent second = model.sendOnce(topic, "sender");
+    model.stored(second, new Place(0, 0));
+    model.stored(first, new Place(0, 1));
+    model.acknowledged(first, new Place(0, 1));
+
+    assertThrows(Violation.class, () -> model.acknowledged(second, new Place(0, 0)));
   }
 
   /** A new promise does not compile without its planted fault. */

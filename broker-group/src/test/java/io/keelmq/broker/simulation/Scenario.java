@@ -33,6 +33,9 @@ record Scenario(
 
     /** All groups begin with consumers of the Remoting protocol. */
     REMOTING,
+
+    /** Producers use the Remoting protocol, and do not wait for answers. */
+    REMOTING_SENDS,
     /**
      * Consumers reach the broker groups of a topic seconds apart, and their group counts as started
      * with the first answer.
@@ -115,6 +118,19 @@ record Scenario(
    */
   static Scenario pops() {
     return everything().without(Action.QUERY_LAG).with(Habit.POPS);
+  }
+
+  /** Remoting producers under all faults. */
+  static Scenario remotingSends() {
+    return everything()
+        .with(Habit.REMOTING_SENDS)
+        .checking(
+            Promise.STORED_ONCE,
+            Promise.STORED_IN_ORDER,
+            Promise.TRUE_PLACES,
+            Promise.SENDS_END,
+            Promise.MOVES_END,
+            Promise.NOTHING_LOST);
   }
 
   /** Retention and purges take messages from consumers under all faults. */

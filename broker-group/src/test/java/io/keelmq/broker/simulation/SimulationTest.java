@@ -101,6 +101,12 @@ class SimulationTest {
   }
 
   @ParameterizedTest(name = "seed {0}")
+  @MethodSource("manySeeds")
+  void remotingSendsAreStoredOnceAndInOrder(long seed) {
+    Runs.pass(Scenario.remotingSends(), seed, "remotingSendsAreStoredOnceAndInOrder");
+  }
+
+  @ParameterizedTest(name = "seed {0}")
   @MethodSource("fewSeeds")
   void popConsumersShareGroupsUnderAllFaults(long seed) {
     Runs.pass(Scenario.pops(), seed, "popConsumersShareGroupsUnderAllFaults");

@@ -12,21 +12,25 @@ final class PartialBatches {
   static final int WINDOW = 3;
 
   private int entriesInFlight;
-  private int commandsInFlight;
+  private int weightInFlight;
 
-  /** An entry costs the same whatever its size, so a few commands do not follow many. */
+  /**
+   * An entry costs the same whatever its size, so a few messages do not follow many.
+   *
+   * @param queued the {@link PendingCommand#weight} of the commands that wait
+   */
   boolean mayFollow(int queued) {
-    return entriesInFlight < WINDOW && queued + 1 >= commandsInFlight;
+    return entriesInFlight < WINDOW && queued + 1 >= weightInFlight;
   }
 
-  void sent(int commands) {
+  void sent(int weight) {
     entriesInFlight++;
-    commandsInFlight += commands;
+    weightInFlight += weight;
   }
 
-  void ended(int commands) {
+  void ended(int weight) {
     entriesInFlight--;
-    commandsInFlight -= commands;
+    weightInFlight -= weight;
   }
 
   int entriesInFlight() {

@@ -5,6 +5,7 @@ import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.state.codec.CommandEncoder;
 import io.keelmq.broker.state.model.Command;
 import io.keelmq.v1.log.LogCommand;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** A proposal with its encoded command. Its caller is notified exactly once. */
@@ -17,6 +18,7 @@ public final class PendingCommand {
   private final LogCommand encoded;
   private final int bytes;
   private final long settled;
+  private final int weight;
   private final AtomicBoolean completed = new AtomicBoolean();
 
   /**
@@ -30,6 +32,17 @@ public final class PendingCommand {
     // Includes the tag and length of the command inside the header; inexact by a few bytes.
     this.bytes = encoded.getSerializedSize() + 6 + proposal.recordBytes();
     this.settled = settledMessages(proposal.command());
+    this.weight = Math.max(1, sentMessages(proposal.command()));
+  }
+
+  private static int sentMessages(Command command) {
+    int messages = 0;
+    if (command instanceof Command.SendMessages send) {
+      for (Command.Run run : send.runs()) {
+        messages += run.count();
+      }
+    }
+    return messages;
   }
 
   private static long settledMessages(Command command) {
@@ -72,6 +85,19 @@ public final class PendingCommand {
   /** The approximate size of the command in an entry, within a few bytes. */
   int bytes() {
     return bytes;
+  }
+
+  /** What the command counts for in {@link PartialBatches}: its new messages, and at least 1. */
+  int weight() {
+    return weight;
+  }
+
+  static int weightOf(List<PendingCommand> commands) {
+    int weight = 0;
+    for (PendingCommand command : commands) {
+      weight += command.weight;
+    }
+    return weight;
   }
 
   /**

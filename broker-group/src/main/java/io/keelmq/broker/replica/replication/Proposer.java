@@ -78,6 +78,7 @@ public final class Proposer {
   private final Condition work = lock.newCondition();
   private final Deque<PendingCommand> queue = new ArrayDeque<>();
   private long queuedBytes;
+  private int queuedWeight;
   private long sentBytes;
   private boolean slow;
   private boolean closing;
@@ -206,6 +207,7 @@ public final class Proposer {
           queue.add(command);
         }
         queuedBytes += command.bytes();
+        queuedWeight += command.weight();
       }
       if (maySend()) {
         work.signal();
@@ -221,7 +223,7 @@ public final class Proposer {
     return !queue.isEmpty()
         && !(term != 0 && awaitsClocks.getAsBoolean())
         && !(slow && sentBytes >= SLOW_WINDOW_BYTES)
-        && (partial.mayFollow(queue.size())
+        && (partial.mayFollow(queuedWeight)
             || (queuedBytes >= BATCH_BYTES && partial.entriesInFlight() < FULL_WINDOW));
   }
 
@@ -286,7 +288,9 @@ public final class Proposer {
         batch.add(command);
       }
       queuedBytes -= bytes;
-      partial.sent(batch.size());
+      int weight = PendingCommand.weightOf(batch);
+      queuedWeight -= weight;
+      partial.sent(weight);
       sentBytes += bytes;
       return batch;
     } finally {
@@ -372,7 +376,7 @@ public final class Proposer {
         });
     lock.lock();
     try {
-      partial.ended(entry.commands().size());
+      partial.ended(PendingCommand.weightOf(entry.commands()));
       sentBytes -= entry.bytes();
       if (maySend()) {
         work.signal();
@@ -427,6 +431,7 @@ public final class Proposer {
       left = List.copyOf(queue);
       queue.clear();
       queuedBytes = 0;
+      queuedWeight = 0;
       work.signal();
     } finally {
       lock.unlock();

@@ -2,12 +2,16 @@ package io.keelmq.broker.serve.publish;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.common.Observers;
+import io.keelmq.v1.BatchReceipt;
 import io.keelmq.v1.BatchSendsGrpc;
 import io.keelmq.v1.SendBatchRequest;
 import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.SendRunsRequest;
+import io.keelmq.v1.SequencedBatch;
 import io.keelmq.v1.log.LocateSend;
 import java.util.function.Consumer;
 
@@ -28,6 +32,16 @@ public final class BatchSendsService extends BatchSendsGrpc.BatchSendsImplBase {
   @Override
   public void sendRuns(SendRunsRequest request, StreamObserver<SendResponse> caller) {
     send(SendRun.of(request), caller);
+  }
+
+  @Override
+  public void sendSequenced(SequencedBatch request, StreamObserver<BatchReceipt> caller) {
+    LeaderCall.start(
+        context,
+        BatchSendsGrpc.getSendSequencedMethod(),
+        request,
+        BatchCall.checked(context, request),
+        Observers.calm(caller));
   }
 
   @Override

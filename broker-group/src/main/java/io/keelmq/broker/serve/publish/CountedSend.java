@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.publish;
 
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
+import io.keelmq.broker.serve.rpc.QuietSenders;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.Traffic;
 import io.keelmq.broker.state.model.Command;
@@ -20,20 +21,17 @@ final class CountedSend {
 
   private CountedSend() {}
 
+  /** All calls that are not part of a stream count as one of the {@link QuietSenders}. */
+  static void ofSingleCall(ServerContext context, long bytes) {
+    context.port().quietSenders().sends(context.group(), "", bytes);
+  }
+
   static void propose(
       ServerContext context,
       Command.SendMessages send,
       List<ByteBuffer> records,
       Consumer<ProposalOutcome> done) {
     long began = context.now();
-    if (!(send.dedup() instanceof Command.ProducerSequence)) {
-      // Single calls count as one sender.
-      long bytes = 0;
-      for (Command.Run run : send.runs()) {
-        bytes += run.bytes();
-      }
-      context.port().quietSenders().sends(context.group(), "", bytes);
-    }
     context
         .replica()
         .propose(

@@ -5,10 +5,17 @@ import io.keelmq.broker.serve.rpc.QuietSenders;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.v1.Batch;
 import io.keelmq.v1.BatchReceipt;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.OpenProducer;
+import io.keelmq.v1.Run;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
 
 /** Proposes a producer's batches to this replica's log. Immutable. */
 final class LocalTarget implements PublishTarget {
@@ -27,11 +34,30 @@ final class LocalTarget implements PublishTarget {
 
   @Override
   public void publish(PendingBatch batch, int copy) {
-    CountedSend.propose(
-        context,
-        batch.command(context, producer),
-        batch.records(),
-        outcome -> report(batch, copy, outcome));
+    propose(context, producer, batch.batch(), outcome -> report(batch, copy, outcome));
+  }
+
+  static void propose(
+      ServerContext leader, OpenProducer producer, Batch batch, Consumer<ProposalOutcome> done) {
+    var runs = new ArrayList<Command.Run>(batch.getRunsCount());
+    var records = new ArrayList<ByteBuffer>(batch.getRunsCount());
+    for (Run run : batch.getRunsList()) {
+      var plain =
+          new Command.Run(
+              run.getTopic(),
+              run.getQueue(),
+              run.getCount(),
+              0,
+              run.getRecords().size(),
+              List.of(),
+              Placings.of(leader, run));
+      runs.add(LiteRuns.named(leader, plain, run.getRecords()));
+      records.add(run.getRecords().asReadOnlyByteBuffer());
+    }
+    var sequence =
+        new Command.ProducerSequence(
+            producer.getProducerId(), producer.getEpoch(), batch.getSequence());
+    CountedSend.propose(leader, new Command.SendMessages(sequence, runs), records, done);
   }
 
   private void report(PendingBatch batch, int copy, ProposalOutcome outcome) {
@@ -58,19 +84,24 @@ final class LocalTarget implements PublishTarget {
     if (reply instanceof Reply.Stored stored) {
       boolean shares =
           context.port().quietSenders().areBeside(context.group(), producer.getProducerId());
-      return BatchReceipt.newBuilder()
-          .setCode(Code.OK)
-          .setPreferredBatchBytes(shares ? QuietSenders.BUSY_BATCH_BYTES : 0)
-          .addAllFirstOffsets(stored.firstOffsets())
-          .setDuplicate(stored.duplicate())
-          .addAllHeldIds(
-              stored.held().stream().map(id -> id.map(context::heldName).orElse("")).toList());
+      return receipt(context, stored)
+          .setPreferredBatchBytes(shares ? QuietSenders.BUSY_BATCH_BYTES : 0);
     }
     RpcError why =
         reply instanceof Reply.Rejected rejected
             ? ReplyMapper.refusal(rejected)
             : ReplyMapper.unexpected(reply);
     return BatchReceipt.newBuilder().setCode(why.code()).setMessage(why.message());
+  }
+
+  static BatchReceipt.Builder receipt(ServerContext leader, Reply.Stored stored) {
+    var receipt =
+        BatchReceipt.newBuilder()
+            .setCode(Code.OK)
+            .addAllFirstOffsets(stored.firstOffsets())
+            .setDuplicate(stored.duplicate());
+    stored.held().forEach(id -> receipt.addHeldIds(id.map(leader::heldName).orElse("")));
+    return receipt;
   }
 
   @Override

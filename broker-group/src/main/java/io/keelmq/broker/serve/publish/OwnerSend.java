@@ -87,18 +87,6 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
         () -> new OwnerSend(here, run, position, caller).attemptWith(Optional.of(layout)));
   }
 
-  /**
-   * Stores plain runs for several queues of a topic, all or none. It does not follow a queue that
-   * has moved. The response has the receipts in their order.
-   *
-   * @param runs each names its queue
-   */
-  public static void startTogether(
-      ServerContext owner, List<SendRun> runs, StreamObserver<SendResponse> caller) {
-    SendRun all = runs.get(0).followedBy(runs.subList(1, runs.size()));
-    Context.ROOT.run(() -> send(owner, all, caller));
-  }
-
   /** Asks the broker group of a queue about the first copy of a send. */
   public static void locate(
       ServerContext holder, SendRun run, int queue, StreamObserver<SendResponse> caller) {
@@ -131,13 +119,13 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
     }
   }
 
-  static <Q> void call(
+  static <Q, R> void call(
       ServerContext owner,
       WaitBudget budget,
-      MethodDescriptor<Q, SendResponse> method,
+      MethodDescriptor<Q, R> method,
       Q request,
-      LeaderCall.AtLeader<SendResponse> atLeader,
-      StreamObserver<SendResponse> caller) {
+      LeaderCall.AtLeader<R> atLeader,
+      StreamObserver<R> caller) {
     LeaderCall.startFrequent(
         owner, budget, method, request, atLeader, caller, UnaryOperator.identity(), Map::of);
   }
@@ -154,8 +142,10 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
             BatchSendsGrpc.getSendRunsMethod(),
             (request, headers) -> checked(owner, SendRun.of(request))),
         new ForwardedMethod<>(
-            BatchSendsGrpc.getLocateMethod(),
-            (request, headers) -> new LocateCall(owner, request)));
+            BatchSendsGrpc.getLocateMethod(), (request, headers) -> new LocateCall(owner, request)),
+        new ForwardedMethod<>(
+            BatchSendsGrpc.getSendSequencedMethod(),
+            (request, headers) -> BatchCall.checked(owner, request)));
   }
 
   private static LeaderCall.AtLeader<SendResponse> checked(ServerContext owner, SendRun run) {

@@ -1,17 +1,11 @@
 package io.keelmq.broker.serve.publish;
 
 import io.keelmq.broker.serve.rpc.RpcError;
-import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.v1.Batch;
 import io.keelmq.v1.BatchReceipt;
 import io.keelmq.v1.Code;
-import io.keelmq.v1.OpenProducer;
 import io.keelmq.v1.PublishRequest;
 import io.keelmq.v1.Run;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -118,33 +112,5 @@ final class PendingBatch {
   void loseCopy() {
     openCopies--;
     unclear = true;
-  }
-
-  Command.SendMessages command(ServerContext leader, OpenProducer producer) {
-    var runs = new ArrayList<Command.Run>(batch().getRunsCount());
-    for (Run run : batch().getRunsList()) {
-      var plain =
-          new Command.Run(
-              run.getTopic(),
-              run.getQueue(),
-              run.getCount(),
-              0,
-              run.getRecords().size(),
-              List.of(),
-              Placings.of(leader, run));
-      runs.add(LiteRuns.named(leader, plain, run.getRecords()));
-    }
-    return new Command.SendMessages(
-        new Command.ProducerSequence(
-            producer.getProducerId(), producer.getEpoch(), batch().getSequence()),
-        runs);
-  }
-
-  List<ByteBuffer> records() {
-    var records = new ArrayList<ByteBuffer>(batch().getRunsCount());
-    for (Run run : batch().getRunsList()) {
-      records.add(run.getRecords().asReadOnlyByteBuffer());
-    }
-    return records;
   }
 }

@@ -189,6 +189,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     var ids =
         new Command.ClientMessageIds(
             clients.get(0), clients.subList(1, clients.size()), topicVersion);
+    CountedSend.ofSingleCall(context, runs.stream().mapToLong(Command.Run::bytes).sum());
     CountedSend.propose(
         context,
         new Command.SendMessages(ids, runs),

@@ -1,5 +1,8 @@
 package io.keelmq.broker.serve.publish;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.state.codec.CompressedBodies;
@@ -10,6 +13,8 @@ import io.keelmq.v1.Message;
 import io.keelmq.v1.SendBatchRequest;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendRunsRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -147,6 +152,10 @@ public record SendRun(
         : Stream.concat(Stream.of(followedBy(List.of())), later.stream()).toList();
   }
 
+  boolean hasClientId() {
+    return !request.getClientId().isEmpty();
+  }
+
   public boolean hasContentId() {
     return request.getClientId().startsWith(CONTENT_ID);
   }
@@ -173,6 +182,29 @@ public record SendRun(
   /** Whether it is a half message that only its producer group may decide. */
   boolean namesProducerGroup() {
     return request.getHalf() && !request.getMessage().getProducerGroup().isEmpty();
+  }
+
+  /** The number of messages, without those of later sends. */
+  int count() {
+    return serialized.size();
+  }
+
+  /** The records of a run, in which each message follows its length. */
+  static ByteString delimited(List<byte[]> messages) {
+    int bytes = 0;
+    for (byte[] message : messages) {
+      bytes += CodedOutputStream.computeByteArraySizeNoTag(message);
+    }
+    var records = new byte[bytes];
+    var out = CodedOutputStream.newInstance(records);
+    try {
+      for (byte[] message : messages) {
+        out.writeByteArrayNoTag(message);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return UnsafeByteOperations.unsafeWrap(records);
   }
 
   public int bytes() {

@@ -8,6 +8,7 @@ import io.keelmq.broker.serve.remoting.consume.RemotingConsumers;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.members.Cohorts;
 import io.keelmq.broker.serve.remoting.pop.RemotingPops;
+import io.keelmq.broker.serve.remoting.send.RemotingSends;
 import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
@@ -109,6 +110,8 @@ final class Broker {
     services.add(consumers);
     pops.addTo(handlers);
     services.add(pops);
+    var sends = new RemotingSends(context, noMembers(), unique);
+    sends.addTo(handlers);
     return services;
   }
 

@@ -100,6 +100,15 @@ public final class RemotingSocket extends MemoryConnection {
    */
   public void ask(
       RequestCode code, Map<String, String> fields, Duration timeout, Consumer<Answer> done) {
+    ask(code, fields, ByteString.EMPTY, timeout, done);
+  }
+
+  public void ask(
+      RequestCode code,
+      Map<String, String> fields,
+      ByteString body,
+      Duration timeout,
+      Consumer<Answer> done) {
     var waiting = new AtomicBoolean(true);
     Consumer<Answer> once =
         answer -> {
@@ -123,7 +132,7 @@ public final class RemotingSocket extends MemoryConnection {
         Frame.Kind.REQUEST,
         code,
         fields,
-        ByteString.EMPTY,
+        body,
         answer ->
             responses.add(
                 world.latency(),

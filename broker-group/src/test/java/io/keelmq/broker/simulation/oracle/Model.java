@@ -28,6 +28,7 @@ public final class Model {
   final List<ModelTopic> topics = new ArrayList<>();
   final List<Subscription> subscriptions = new ArrayList<>();
   private long clock;
+  private long storedMessages;
 
   public Model(Set<Promise> promises) {
     promises.forEach(promise -> checks.put(promise, promise.newCheck()));
@@ -76,6 +77,18 @@ public final class Model {
     return message;
   }
 
+  /** A message that its producer does not repeat. */
+  public Sent sendOnce(ModelTopic topic, String messageGroup) {
+    Sent message = send(topic, messageGroup);
+    message.isSentOnce = true;
+    return message;
+  }
+
+  /** A message of {@link #sendOnce} has failed, and may be stored or not. */
+  public void gaveUp(Sent message) {
+    message.isGivenUp = true;
+  }
+
   public Sent find(ByteString body) {
     return find(body.toStringUtf8().substring(Sent.BODY_PREFIX.length()), body);
   }
@@ -108,6 +121,7 @@ public final class Model {
   public void stored(Sent message, Place place) {
     judge(check -> check.stored(message, place));
     message.place = Optional.of(place);
+    message.storedNumber = ++storedMessages;
   }
 
   public void acknowledged(Sent message, Place place) {

@@ -24,6 +24,15 @@ public final class Sent {
 
   final long sentAt;
   boolean purged;
+
+  /** Whether its producer does not repeat it, so that it may never be stored. */
+  boolean isSentOnce;
+
+  boolean isGivenUp;
+
+  /** Its position in the order in which all messages were stored. */
+  long storedNumber;
+
   long acknowledgedAt = Model.NEVER;
   Optional<Place> place = Optional.empty();
 

@@ -20,7 +20,18 @@ final class StoredInOrder implements Check {
     }
     return message
         .previous
-        .filter(previous -> previous.place.isEmpty())
+        .filter(previous -> previous.place.isEmpty() && !previous.isSentOnce)
         .map(previous -> "%s is stored before %s".formatted(message, previous));
+  }
+
+  /** A message that is sent once may fail, so only those that are acknowledged have an order. */
+  @Override
+  public Optional<String> acknowledged(Sent message, Place place) {
+    return message
+        .earlier()
+        .filter(earlier -> earlier.acknowledgedAt != Model.NEVER)
+        .findFirst()
+        .filter(earlier -> message.isSentOnce && earlier.storedNumber > message.storedNumber)
+        .map(earlier -> "%s is stored before %s".formatted(message, earlier));
   }
 }

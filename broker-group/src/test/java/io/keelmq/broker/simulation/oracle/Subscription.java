@@ -163,6 +163,7 @@ public final class Subscription {
   /** The messages that the group is owed and has not processed. */
   Stream<Sent> open() {
     return topic.messages.stream()
+        .filter(message -> !message.isGivenUp || message.place.isPresent())
         .filter(message -> isOwed(message) && !progress(message).processed);
   }
 

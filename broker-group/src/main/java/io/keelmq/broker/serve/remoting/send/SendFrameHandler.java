@@ -4,7 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
+import io.keelmq.broker.serve.publish.BrokerProducers;
 import io.keelmq.broker.serve.publish.OwnerSend;
+import io.keelmq.broker.serve.publish.SendLanes;
 import io.keelmq.broker.serve.publish.SendRun;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
@@ -49,6 +51,7 @@ final class SendFrameHandler implements Handler {
   private static final long STORE_HOST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RemotingContext context;
+  private final BrokerProducers producers;
   private final SendTopics topics;
   private final Inflation inflation;
   private final ProducerGroupChecks checks;
@@ -56,6 +59,8 @@ final class SendFrameHandler implements Handler {
   SendFrameHandler(
       RemotingContext context, SendTopics topics, Inflation inflation, ProducerGroupChecks checks) {
     this.context = context;
+    this.producers =
+        new BrokerProducers(context.groups(), context.port(), topics.origins()::nextText);
     this.topics = topics;
     this.inflation = inflation;
     this.checks = checks;
@@ -65,13 +70,13 @@ final class SendFrameHandler implements Handler {
   public CompletionStage<Answer> handle(Request request) {
     Connection connection = request.connection();
     Producer producer =
-        connection.attachment(Producer.class, () -> new Producer(context, connection));
+        connection.attachment(Producer.class, () -> new Producer(producers, connection));
     Send send = Send.of(request, producer.host, context, topics.origins()::nextText);
     if (send.first().getHalf()) {
       checks.register(request, send.message().getProducerGroup());
       HalfTopics.of(connection).add(send.topic());
     }
-    var call = new Call(request, producer.calls, storeHost(producer, connection));
+    var call = new Call(request, producer.lanes, storeHost(producer, connection));
     producer.order.startInOrder(
         new SendOrder.Lane(send.topic(), send.position()), () -> call.start(send));
     return call.answer;
@@ -100,12 +105,12 @@ final class SendFrameHandler implements Handler {
   private static final class Producer {
     private final String host;
     private final SendOrder order;
-    private final QueueCalls calls;
+    private final SendLanes lanes;
     private StoreHost storeHost;
     private long storeHostNanos;
 
-    Producer(RemotingContext context, Connection connection) {
-      this.calls = new QueueCalls(context, connection.loop());
+    Producer(BrokerProducers producers, Connection connection) {
+      this.lanes = new SendLanes(producers, connection.loop());
       this.host = connection.remote().getAddress().getHostAddress();
       this.order = new SendOrder(connection.loop());
     }
@@ -114,14 +119,14 @@ final class SendFrameHandler implements Handler {
   /** One request. Its steps run one after the other. */
   private final class Call {
     private final Request request;
-    private final QueueCalls calls;
+    private final SendLanes lanes;
     private final StoreHost storeHost;
     private final CompletableFuture<Answer> answer = new CompletableFuture<>();
     private Map<Integer, CompressedBody> compressed = Map.of();
 
-    Call(Request request, QueueCalls calls, StoreHost storeHost) {
+    Call(Request request, SendLanes lanes, StoreHost storeHost) {
       this.request = request;
-      this.calls = calls;
+      this.lanes = lanes;
       this.storeHost = storeHost;
     }
 
@@ -159,15 +164,14 @@ final class SendFrameHandler implements Handler {
               why -> {
                 throw new RemotingException(ResponseCode.ILLEGAL_MESSAGE, why.message());
               });
-      Supplier<CompletableFuture<SendResponse>> asNew =
-          () -> calls.store(run.from("remoting/" + topics.origins().nextText()), layout, position);
+      Supplier<CompletableFuture<SendResponse>> asNew = () -> lanes.store(run, layout, position);
       Optional<String> contentId =
           topics.deduplicates(layout) ? send.contentId() : Optional.empty();
       var unused =
           contentId
               .map(
                   id ->
-                      calls
+                      lanes
                           .store(run.from(id), layout, position)
                           .thenCompose(
                               stored -> withStateOfCopy(send, run.from(id), layout, stored))

@@ -37,6 +37,7 @@ import io.keelmq.v1.Message;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -228,6 +229,91 @@ class RemotingSendsTest {
       assertEquals(i % 4 + "@" + i / 4, place(client.response(calls.get(i))));
     }
     assertEquals(List.of("0", "4", "8"), bodies());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void sendsOfSeveralConnectionsAndTopicsShareOneCommandWithoutIds(int node) throws IOException {
+    String other = topic + "-other" + node;
+    topic += node;
+    createTopics(topic, other);
+    List<RemotingTestClient> clients = List.of(CLUSTER.connect(node), CLUSTER.connect(node));
+    CLUSTER.group.pauseApply(true);
+    List<Integer> first = inTurn(clients.get(0), 1, 9);
+    CLUSTER.brokers.runUntil(() -> CLUSTER.group.queuedSends() == 1);
+
+    int second = clients.get(1).send(SEND, fields(""), bytes("second"));
+    int third = clients.get(0).send(SEND, fields(""), bytes("third"));
+    int elsewhere = clients.get(1).send(SEND, fields("", "topic", other), bytes("elsewhere"));
+    CLUSTER.brokers.process(node).world().settle();
+    assertEquals(1, CLUSTER.group.queuedSends(), "a few messages wait for the batch in flight");
+    CLUSTER.group.pauseApply(false);
+
+    assertEquals("0@8", place(clients.get(0).response(first.get(8))));
+    assertEquals("0@9", place(clients.get(1).response(second)));
+    assertEquals("0@10", place(clients.get(0).response(third)));
+    assertEquals("0@0", place(clients.get(1).response(elsewhere)));
+    assertEquals(List.of("second", "third"), bodies().subList(9, 11));
+    List<StateRecords.StoredRun> runs = runs(topic);
+    assertEquals(2, runs.size());
+    assertEquals(runs.get(1).logIndex(), runs(other).get(0).logIndex());
+    StateView state = CLUSTER.group.state();
+    long topicId = state.topic(topic).orElseThrow().id();
+    assertEquals(List.of(), state.messageIds(topicId, Optional.empty(), 100_000).ids());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aRefusedSendDoesNotFailAnotherConnectionInItsBatch(int node) throws IOException {
+    topic += node;
+    createTopics(topic);
+    CLUSTER.group.apply(new Command.SetLimits("pending-per-topic", 1));
+    RemotingTestClient guilty = CLUSTER.connect(node);
+    RemotingTestClient innocent = CLUSTER.connect(node);
+    place(guilty.call(SEND, fields("DELAY=19"), "fills the topic"));
+    CLUSTER.group.pauseApply(true);
+    inTurn(innocent, 1, 9);
+    CLUSTER.brokers.runUntil(() -> CLUSTER.group.queuedSends() == 1);
+
+    int refused = guilty.send(SEND, fields("DELAY=1"), bytes("delayed"));
+    int stored = innocent.send(SEND, fields(""), bytes("plain"));
+    CLUSTER.brokers.process(node).world().settle();
+    CLUSTER.group.pauseApply(false);
+
+    assertTrue(guilty.response(refused).remark().contains("too many messages wait"));
+    assertEquals("0@9", place(innocent.response(stored)));
+    assertEquals("0@10", place(guilty.call(SEND, fields(""), "next")));
+    assertEquals(List.of("plain", "next"), bodies().subList(9, 11));
+  }
+
+  /** With the number of the failed batch, the next one would pass for its repeat, and be lost. */
+  @Test
+  void aSendIsStoredAfterABatchWhoseOutcomeStayedUnknown() throws IOException {
+    CLUSTER.group.pauseApply(true);
+    int unknown = atFollower.send(SEND, fields(""), bytes("unknown"));
+    CLUSTER.brokers.runUntil(() -> CLUSTER.group.queuedSends() > 0);
+    String failure = atFollower.response(unknown).remark();
+    CLUSTER.group.pauseApply(false);
+
+    assertTrue(failure.contains("it may have been applied"), failure);
+    assertEquals("0@1", place(atFollower.call(SEND, fields(""), "next")));
+    assertEquals(List.of("unknown", "next"), bodies());
+  }
+
+  @Test
+  void aSendIsStoredAfterTheGroupHasForgottenItsBroker() throws IOException {
+    place(atFollower.call(SEND, fields(""), "before"));
+    passTime(Limits.PRODUCER_IDLE_MILLIS + 120_000);
+    // Each new producer removes one that is idle.
+    for (int i = 0; i < 32; i++) {
+      var run = new Command.Run(topic, 1, 1, 0, 1, List.of());
+      CLUSTER.group.apply(
+          new Command.SendMessages(new Command.ProducerSequence("p" + i, 0, 1), List.of(run)),
+          ByteBuffer.allocate(1));
+    }
+
+    assertEquals("0@1", place(atFollower.call(SEND, fields(""), "after")));
+    assertEquals("0@2", place(atFollower.call(SEND, fields(""), "later")));
   }
 
   @Test
@@ -770,6 +856,17 @@ class RemotingSendsTest {
     topic += "-once";
     CLUSTER.group.apply(
         new Command.CreateTopic(topic, TopicType.MIXED, 2, 0, 0, false, Deduplication.ON));
+  }
+
+  private static void createTopics(String... names) {
+    for (String name : names) {
+      CLUSTER.group.apply(new Command.CreateTopic(name, TopicType.MIXED, 1, 0));
+    }
+  }
+
+  private static List<StateRecords.StoredRun> runs(String topic) {
+    StateView state = CLUSTER.group.state();
+    return state.runs(state.topic(topic).orElseThrow().id(), 0, 0, 99);
   }
 
   /** Sends small and large messages to a follower, without waiting for the answers. */

@@ -1,0 +1,59 @@
+package io.keelmq.broker.serve.publish;
+
+import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.ReplyMapper;
+import io.keelmq.broker.serve.rpc.RequestChecks;
+import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.v1.BatchReceipt;
+import io.keelmq.v1.Code;
+import io.keelmq.v1.SequencedBatch;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Stores a batch of a {@link BrokerProducer} on the leader. Immutable. */
+record BatchCall(ServerContext context, SequencedBatch request)
+    implements LeaderCall.AtLeader<BatchReceipt> {
+
+  /** The call for a batch that another broker has forwarded. */
+  static LeaderCall.AtLeader<BatchReceipt> checked(ServerContext context, SequencedBatch request) {
+    Optional<RpcError> wrong =
+        RequestChecks.open(request.getProducer()).or(() -> RequestChecks.batch(request.getBatch()));
+    return wrong.isEmpty()
+        ? new BatchCall(context, request)
+        : done -> done.accept(new LeaderCall.Answer.Refused<>(wrong.get()));
+  }
+
+  @Override
+  public void run(Consumer<LeaderCall.Answer<BatchReceipt>> done) {
+    CountedSend.ofSingleCall(context, request.getBatch().getSerializedSize());
+    LocalTarget.propose(
+        context,
+        request.getProducer(),
+        request.getBatch(),
+        outcome -> done.accept(LeaderCall.answer(outcome, this::answer)));
+  }
+
+  private LeaderCall.Answer<BatchReceipt> answer(Reply reply) {
+    if (!(reply instanceof Reply.Stored stored)) {
+      return new LeaderCall.Answer.Refused<>(ReplyMapper.unexpected(reply));
+    }
+    if (!stored.duplicate()) {
+      request.getBatch().getRunsList().forEach(run -> context.stats().sends.add(run.getCount()));
+    }
+    return new LeaderCall.Answer.Final<>(LocalTarget.receipt(context, stored).build());
+  }
+
+  /**
+   * The sends of a refused batch are repeated in other calls. So after an unclear attempt, only a
+   * refusal counts that a late copy of the batch would get too.
+   */
+  @Override
+  public boolean isConclusive(Code refusal) {
+    return switch (refusal) {
+      case QUEUE_MOVED, TOPIC_NOT_FOUND, PRODUCER_UNKNOWN, SEQUENCE_GAP -> true;
+      default -> false;
+    };
+  }
+}

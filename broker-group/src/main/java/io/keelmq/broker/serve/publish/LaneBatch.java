@@ -1,0 +1,141 @@
+package io.keelmq.broker.serve.publish;
+
+import io.keelmq.broker.serve.publish.SendLanes.Lane;
+import io.keelmq.broker.serve.publish.SendLanes.Waiting;
+import io.keelmq.v1.Batch;
+import io.keelmq.v1.BatchReceipt;
+import io.keelmq.v1.Run;
+import io.keelmq.v1.SendRequest;
+import io.keelmq.v1.SendResponse;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+
+/**
+ * One batch of a {@link BrokerProducer}. The sends of all lanes to one queue form one run, except
+ * that a delayed or half message is a run by itself. Used by one thread at a time.
+ */
+final class LaneBatch {
+
+  /** A reader checks the whole entry, also if it needs only one run of it. */
+  private static final int FULL_BYTES = 256 << 10;
+
+  private record Queue(String topic, int number) {}
+
+  private record Part(Lane lane, List<Waiting> sends) {}
+
+  /**
+   * @param skipped the number of messages in the run before this send
+   */
+  private record Place(Waiting send, GrowingRun run, int skipped) {
+
+    void answer(BatchReceipt receipt) {
+      var response =
+          SendResponse.newBuilder()
+              .setQueue(run.queue.number())
+              .setOffset(receipt.getFirstOffsets(run.index) + skipped);
+      if (receipt.getHeldIdsCount() > 0) {
+        response.setHeldId(receipt.getHeldIds(run.index));
+      }
+      send.stored.complete(response.build());
+    }
+  }
+
+  private final List<Part> parts = new ArrayList<>();
+  private final List<GrowingRun> runs = new ArrayList<>();
+
+  /** The run that takes the next messages for a queue. */
+  private final Map<Queue, GrowingRun> open = new HashMap<>();
+
+  /** A loop gets all its answers in one task, so that those of a connection share a flush. */
+  private final Map<Executor, List<Place>> placesByLoop = new LinkedHashMap<>();
+
+  private int bytes;
+  private int messages;
+
+  /** Takes the sends that wait in a lane. */
+  void add(Lane lane, int number) {
+    List<Waiting> sends = lane.takeForBatch();
+    parts.add(new Part(lane, sends));
+    var queue = new Queue(lane.topic(), number);
+    List<Place> places = placesByLoop.computeIfAbsent(lane.loop(), first -> new ArrayList<>());
+    for (Waiting send : sends) {
+      GrowingRun run = runFor(queue, send.run());
+      places.add(new Place(send, run, run.records.size()));
+      run.records.addAll(send.run().serialized());
+      bytes += send.run().bytes();
+      messages += send.run().count();
+    }
+  }
+
+  private GrowingRun runFor(Queue queue, SendRun send) {
+    // A delayed message that is due gets its offset at once, so later ones must follow its run.
+    GrowingRun run = send.isPlain() ? open.get(queue) : null;
+    if (run == null) {
+      run = new GrowingRun(runs.size(), queue, send.request());
+      runs.add(run);
+      open.put(queue, send.isPlain() ? run : null);
+    }
+    return run;
+  }
+
+  /** A batch that is not full stays within the limits of a command if it takes one more lane. */
+  boolean isFull() {
+    return bytes >= FULL_BYTES || messages >= SendLanes.MAX_MESSAGES;
+  }
+
+  int messages() {
+    return messages;
+  }
+
+  Batch encode(long sequence) {
+    var batch = Batch.newBuilder().setSequence(sequence);
+    for (GrowingRun run : runs) {
+      batch.addRuns(run.encode());
+    }
+    return batch.build();
+  }
+
+  void stored(BatchReceipt receipt) {
+    placesByLoop.forEach(
+        (loop, places) ->
+            BrokerProducer.onLoop(loop, () -> places.forEach(place -> place.answer(receipt))));
+    parts.forEach(part -> part.lane().proceed());
+  }
+
+  void failed(Throwable failure) {
+    for (Part part : parts) {
+      BrokerProducer.onLoop(
+          part.lane().loop(), () -> part.lane().batchFailed(part.sends(), failure));
+    }
+  }
+
+  private static final class GrowingRun {
+    private final int index;
+    private final Queue queue;
+    private final SendRequest first;
+    private final List<byte[]> records = new ArrayList<>();
+
+    GrowingRun(int index, Queue queue, SendRequest first) {
+      this.index = index;
+      this.queue = queue;
+      this.first = first;
+    }
+
+    Run encode() {
+      return Run.newBuilder()
+          .setTopic(queue.topic())
+          .setQueue(queue.number())
+          .setCount(records.size())
+          .setRecords(SendRun.delimited(records))
+          .setDeliverAtMillis(first.getDeliverAtMillis())
+          .setHalf(first.getHalf())
+          .setFirstCheckMillis(first.getFirstCheckMillis())
+          .setAnyTopicType(first.getAnyTopicType())
+          .build();
+    }
+  }
+}
