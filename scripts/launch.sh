@@ -107,22 +107,8 @@ keelmq_find() {
   keelmq_find_java
 }
 
-# The cores that this process may use. A container's quota counts, as it does for the JVM.
-#   keelmq_cores CPU_MAX_FILE
-keelmq_cores() {
-  local cores quota period
-  cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)
-  if [[ -r $1 ]] && read -r quota period <"$1" && [[ $quota =~ ^[0-9]+$ ]] && ((quota < cores * period)); then
-    cores=$(((quota + period - 1) / period))
-  fi
-  printf '%s\n' "$cores"
-}
-
 keelmq_exec() {
-  local flags=("@$KEELMQ_DIST/conf/$1") few=$KEELMQ_DIST/conf/${1%.jvm}-few-cores.jvm
-  if [[ -r $few ]] && (($(keelmq_cores /sys/fs/cgroup/cpu.max) <= 2)); then
-    flags+=("@$few")
-  fi
+  local flags=("@$KEELMQ_DIST/conf/$1")
   shift
   while [[ $1 == -D* ]]; do
     flags+=("$1")

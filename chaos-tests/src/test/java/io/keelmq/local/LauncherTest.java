@@ -66,27 +66,6 @@ class LauncherTest {
   }
 
   @Test
-  void countsTheCoresOfAContainersQuota() throws Exception {
-    assertEquals("2", cores("150000 100000"));
-    assertEquals("16", cores("max 100000"));
-    assertEquals("16", cores("3200000 100000"));
-  }
-
-  private String cores(String quota) throws IOException {
-    Path limit = Files.writeString(folder.resolve("cpu.max"), quota + "\n");
-    Process shell =
-        new ProcessBuilder(
-                "bash",
-                "-euc",
-                "source \"$0\"; nproc() { echo 16; }; keelmq_cores \"$1\"",
-                Path.of("..", "scripts", "launch.sh").toString(),
-                limit.toString())
-            .redirectErrorStream(true)
-            .start();
-    return new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-  }
-
-  @Test
   void systemErrorsAreInEnglish() throws Exception {
     Ended ended = run("LANGUAGE=de", "", "broker data.dir=/dev/null/x ops.listen=127.0.0.1:0");
 

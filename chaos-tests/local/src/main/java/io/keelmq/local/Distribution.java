@@ -17,9 +17,6 @@ import java.util.Optional;
  */
 public record Distribution(Path home) {
 
-  /** As in {@code scripts/launch.sh}. */
-  private static final int FEW_CORES = 2;
-
   /**
    * Options for a JVM that lives for seconds or minutes. The second compiler and a concurrent
    * collector would cost more than they save. Even the first compiler takes a quarter of a young
@@ -71,10 +68,6 @@ public record Distribution(Path home) {
     Path options = home.resolve("conf").resolve(role.jvmFile());
     if (Files.isRegularFile(options)) {
       all.add("@" + options);
-    }
-    Path fewCores = options.resolveSibling(role.jvmFile().replace(".jvm", "-few-cores.jvm"));
-    if (Files.isRegularFile(fewCores) && Runtime.getRuntime().availableProcessors() <= FEW_CORES) {
-      all.add("@" + fewCores);
     }
     if (role == Node.Role.BROKER && givesHugePagesOnRequest()) {
       all.add("-XX:+UseTransparentHugePages");
