@@ -9,6 +9,7 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
+import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.server.WaitBudget;
 import java.util.List;
@@ -88,7 +89,7 @@ final class ForwardedCall<Q, R> {
             ClientCalls.asyncUnaryCall(
                 channel.newCall(method, CallOptions.DEFAULT.withDeadline(deadline.orElse(null))),
                 request,
-                new Answer(replica)));
+                Observers.of(out::onNext, failure -> failed(replica, failure), out::onCompleted)));
   }
 
   private void again(String reason) {
@@ -106,36 +107,15 @@ final class ForwardedCall<Q, R> {
   }
 
   private void end(String reason) {
-    out.onNext(unreached.apply(reason));
-    out.onCompleted();
+    Observers.respond(out, unreached.apply(reason));
   }
 
-  private final class Answer implements StreamObserver<R> {
-
-    private final HostPort replica;
-
-    Answer(HostPort replica) {
-      this.replica = replica;
-    }
-
-    @Override
-    public void onNext(R response) {
-      out.onNext(response);
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      Status status = Status.fromThrowable(failure);
-      if (status.getCode() == Status.Code.UNAVAILABLE || isOverdue()) {
-        again("replica " + replica + " is unreachable: " + status.getDescription());
-      } else {
-        out.onError(status.asRuntimeException());
-      }
-    }
-
-    @Override
-    public void onCompleted() {
-      out.onCompleted();
+  private void failed(HostPort replica, Throwable failure) {
+    Status status = Status.fromThrowable(failure);
+    if (status.getCode() == Status.Code.UNAVAILABLE || isOverdue()) {
+      again("replica " + replica + " is unreachable: " + status.getDescription());
+    } else {
+      out.onError(status.asRuntimeException());
     }
   }
 }

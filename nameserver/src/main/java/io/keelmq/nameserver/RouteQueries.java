@@ -1,6 +1,7 @@
 package io.keelmq.nameserver;
 
 import io.grpc.stub.StreamObserver;
+import io.keelmq.common.Observers;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.NameScope;
@@ -81,13 +82,13 @@ final class RouteQueries {
                 if (may) {
                   hold(query);
                 } else {
-                  reply(out, answer);
+                  Observers.respond(out, answer);
                 }
               });
     } else if (isForLater(answer)) {
       hold(query);
     } else {
-      reply(out, answer);
+      Observers.respond(out, answer);
     }
   }
 
@@ -114,7 +115,7 @@ final class RouteQueries {
     routesThread.execute(
         () -> {
           if (held.size() == MAX_HELD) {
-            reply(
+            Observers.respond(
                 query.out(),
                 status(Code.TOO_MANY_REQUESTS, MAX_HELD + " queries wait for routes here"));
             return;
@@ -139,7 +140,7 @@ final class RouteQueries {
       if ((isForLater(answer) || isMissing(answer)) && !last) {
         waiting.add(query);
       } else {
-        reply(query.out(), answer);
+        Observers.respond(query.out(), answer);
       }
     }
     held = waiting;
@@ -148,7 +149,7 @@ final class RouteQueries {
   /** Answers all waiting queries with the current state. On the routes thread. */
   void close() {
     for (Held query : held) {
-      reply(query.out(), answer(query.request(), query.caller(), true));
+      Observers.respond(query.out(), answer(query.request(), query.caller(), true));
     }
     held = new ArrayList<>();
   }
@@ -230,10 +231,5 @@ final class RouteQueries {
     return QueryRouteResponse.newBuilder()
         .setStatus(Status.newBuilder().setCode(code).setMessage(message))
         .build();
-  }
-
-  private static void reply(StreamObserver<QueryRouteResponse> out, QueryRouteResponse answer) {
-    out.onNext(answer);
-    out.onCompleted();
   }
 }

@@ -2,6 +2,7 @@ package io.keelmq.nameserver;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.common.Observers;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.RateLimitedLog;
@@ -85,8 +86,7 @@ final class RouteService {
 
   void get(GetRoutesRequest request, boolean isOuter, StreamObserver<Routes> out) {
     Routes routes = request.getOnlyReplicas() ? directory.onlyReplicas() : directory.routes();
-    out.onNext(isOuter ? routes.toBuilder().setOuter(true).build() : routes);
-    out.onCompleted();
+    Observers.respond(out, isOuter ? routes.toBuilder().setOuter(true).build() : routes);
   }
 
   void watch(WatchRoutesRequest request, boolean isOuter, StreamObserver<Routes> out) {

@@ -4,9 +4,9 @@ import io.grpc.CallOptions;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
+import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.Namespaces;
 import io.keelmq.rocketmq.v2.Code;
@@ -71,7 +71,7 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
 
   @Override
   public void queryRoute(QueryRouteRequest request, StreamObserver<QueryRouteResponse> out) {
-    bearWithCancellation(out);
+    Observers.calm(out);
     queries.query(request, Caller.current(), out);
   }
 
@@ -125,7 +125,7 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
       Optional<Deadline> deadline,
       StreamObserver<R> out,
       Function<Status, R> unreached) {
-    bearWithCancellation(out);
+    Observers.calm(out);
     Caller caller = Caller.current();
     new ForwardedCall<>(
             method,
@@ -153,16 +153,14 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
 
   @Override
   public void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatResponse> out) {
-    out.onNext(HeartbeatResponse.newBuilder().setStatus(status(Code.OK, "OK")).build());
-    out.onCompleted();
+    Observers.respond(out, HeartbeatResponse.newBuilder().setStatus(status(Code.OK, "OK")).build());
   }
 
   @Override
   public void notifyClientTermination(
       NotifyClientTerminationRequest request, StreamObserver<NotifyClientTerminationResponse> out) {
-    out.onNext(
-        NotifyClientTerminationResponse.newBuilder().setStatus(status(Code.OK, "OK")).build());
-    out.onCompleted();
+    Observers.respond(
+        out, NotifyClientTerminationResponse.newBuilder().setStatus(status(Code.OK, "OK")).build());
   }
 
   @Override
@@ -182,10 +180,5 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
 
   private static Status status(Code code, String message) {
     return Status.newBuilder().setCode(code).setMessage(message).build();
-  }
-
-  /** With a cancel handler, gRPC drops a late response instead of throwing. */
-  private static void bearWithCancellation(StreamObserver<?> out) {
-    ((ServerCallStreamObserver<?>) out).setOnCancelHandler(() -> {});
   }
 }

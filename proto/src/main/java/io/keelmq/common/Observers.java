@@ -47,6 +47,12 @@ public final class Observers {
     return caller;
   }
 
+  /** Ends a call with its only response. */
+  public static <R> void respond(StreamObserver<R> caller, R response) {
+    caller.onNext(response);
+    caller.onCompleted();
+  }
+
   public static <R> StreamObserver<R> ignoring() {
     return of(response -> {}, failure -> {});
   }

@@ -12,7 +12,7 @@ import java.util.List;
  */
 public final class QueueChains {
 
-  /** Of a topic that is not known: each queue has its number as its id. */
+  /** The chains of a topic that is not known: each queue has its number as its id. */
   public static final QueueChains NONE = new QueueChains(0, List.of(), List.of());
 
   private static final long UNDECIDED = -2;
@@ -46,7 +46,7 @@ public final class QueueChains {
     links.forEach(chain -> chains.add(new QueueChain(chains.size(), chain)));
   }
 
-  /** Of a topic as a broker describes it. */
+  /** The chains of a topic as a broker describes it. */
   public static QueueChains of(Topic topic) {
     return new QueueChains(
         topic.getQueues(), topic.getSpread().getFollowsList(), topic.getSpread().getStartsList());

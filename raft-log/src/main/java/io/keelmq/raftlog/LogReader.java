@@ -20,12 +20,7 @@ public final class LogReader {
     this.failureListener = failureListener;
   }
 
-  /** The first index on disk; at most the logical first index. */
-  public long firstIndex() {
-    return log.get().physicalFirst();
-  }
-
-  /** The last readable index; less than {@link #firstIndex} in an empty log. */
+  /** The last readable index; less than the first one in an empty log. */
   public long lastIndex() {
     return log.get().last();
   }

@@ -80,7 +80,7 @@ record BrokerOptions(
     boolean hasConsole,
     List<ServerProcess.Setting> settings) {
 
-  /** Of nodes and broker groups. */
+  /** The valid names of nodes and broker groups. */
   static final String NAME = "[a-zA-Z0-9_-]{1,63}";
 
   private static final String SYNC_FSYNC = "fsync";

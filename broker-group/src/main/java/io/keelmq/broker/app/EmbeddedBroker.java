@@ -10,7 +10,6 @@ import io.keelmq.server.Settings;
 import io.keelmq.server.Shutdown;
 import io.keelmq.server.Timing;
 import java.io.IOException;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -39,7 +38,7 @@ public final class EmbeddedBroker {
       List<String> settings, Scheduler scheduler, Timing timing, Disk disk, Dialer dialer) {
     var all = new ArrayList<>(settings);
     if (!timing.electionTimeout().equals(Timing.DEFAULT.electionTimeout())) {
-      // Of two arguments, the later one counts.
+      // The caller's own setting comes later, and so overrides this one.
       all.add(0, "raft.election.timeout=" + timing.electionTimeout().toMillis() + "ms");
     }
     BrokerOptions options =
@@ -47,11 +46,6 @@ public final class EmbeddedBroker {
     this.shutdown = new Shutdown().ofPart("broker", reason -> ended = true);
     this.broker =
         new Broker(options, shutdown, scheduler, timing, BrokerMain.version(), disk, dialer);
-  }
-
-  /** With real threads and the default timing. */
-  public EmbeddedBroker(List<String> settings, InstantSource wall, Disk disk, Dialer dialer) {
-    this(settings, BrokerMain.scheduler(wall), Timing.DEFAULT, disk, dialer);
   }
 
   /**

@@ -614,7 +614,7 @@ final class HostedReplica {
         this::readClock,
         process.scheduler(),
         process.pulse(),
-        () -> stats.parkedReaders() > 0,
+        () -> stats.parkedReaders.sum() > 0,
         this::failed);
   }
 }

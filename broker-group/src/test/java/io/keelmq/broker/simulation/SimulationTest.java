@@ -2,7 +2,6 @@ package io.keelmq.broker.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.simulation.cluster.Cluster;
 import io.keelmq.broker.simulation.oracle.Promise;
 import io.keelmq.testing.Seeds;
@@ -132,8 +131,12 @@ class SimulationTest {
         Runs.pass(Scenario.leaderChanges(), 2, "keepsLeasesWhileLeadersChange").cluster();
 
     assertTrue(cluster.leaderChanges() > 3, "leader changes");
-    assertTrue(cluster.count(ApiStats::forwards) > 3, "calls that followers forwarded");
-    assertTrue(cluster.count(ApiStats::republished) > 0, "batches that brokers published again");
-    assertTrue(cluster.count(ApiStats::reopenedConsumers) > 0, "streams that brokers opened again");
+    assertTrue(cluster.count(stats -> stats.forwards.sum()) > 3, "calls that followers forwarded");
+    assertTrue(
+        cluster.count(stats -> stats.republished.sum()) > 0,
+        "batches that brokers published again");
+    assertTrue(
+        cluster.count(stats -> stats.reopenedConsumers.sum()) > 0,
+        "streams that brokers opened again");
   }
 }

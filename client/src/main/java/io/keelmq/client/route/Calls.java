@@ -4,12 +4,12 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
 import io.keelmq.client.ClientClosed;
 import io.keelmq.client.OutcomeUnknown;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.Unavailable;
 import io.keelmq.common.Durations;
+import io.keelmq.common.Observers;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
@@ -118,7 +118,7 @@ public final class Calls {
           method,
           request,
           timeout.toMillis(),
-          new Answer<>(result));
+          result);
     } catch (ClientClosed e) {
       result.completeExceptionally(e);
     }
@@ -163,9 +163,18 @@ public final class Calls {
       MethodDescriptor<Q, R> method,
       Q request,
       long timeoutMillis,
-      StreamObserver<R> answer) {
+      CompletableFuture<R> answer) {
     var options = base.withDeadlineAfter(Math.max(1, timeoutMillis), TimeUnit.MILLISECONDS);
-    ClientCalls.asyncUnaryCall(channel.newCall(method, options), request, answer);
+    ClientCalls.asyncUnaryCall(
+        channel.newCall(method, options),
+        request,
+        Observers.of(
+            answer::complete,
+            answer::completeExceptionally,
+            () ->
+                answer.completeExceptionally(
+                    StatusDetails.toException(
+                        Code.OUTCOME_UNKNOWN, "the call ended without an answer"))));
   }
 
   /** A call with its retries. Owned by the loop. */
@@ -231,7 +240,7 @@ public final class Calls {
             method,
             request,
             attemptMillis,
-            new Answer<>(answer));
+            answer);
       } catch (ClientClosed e) {
         result.completeExceptionally(e);
       }
@@ -289,24 +298,6 @@ public final class Calls {
           mayBeApplied
               ? new OutcomeUnknown(Code.OUTCOME_UNKNOWN, text)
               : new Unavailable(Code.NO_LEADER, text));
-    }
-  }
-
-  private record Answer<R>(CompletableFuture<R> result) implements StreamObserver<R> {
-    @Override
-    public void onNext(R value) {
-      result.complete(value);
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      result.completeExceptionally(failure);
-    }
-
-    @Override
-    public void onCompleted() {
-      result.completeExceptionally(
-          StatusDetails.toException(Code.OUTCOME_UNKNOWN, "the call ended without an answer"));
     }
   }
 }

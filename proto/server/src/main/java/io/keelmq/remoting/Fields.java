@@ -16,7 +16,7 @@ final class Fields extends AbstractMap<String, String> {
 
   private static final int USUAL_FIELDS = 16;
 
-  /** Of the names. */
+  /** The hash of each name. */
   private int[] hashes = new int[USUAL_FIELDS];
 
   /** Each name, followed by its value. */

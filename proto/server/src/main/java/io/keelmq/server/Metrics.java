@@ -2,7 +2,6 @@ package io.keelmq.server;
 
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
-import io.prometheus.metrics.core.metrics.Gauge;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
@@ -103,11 +102,6 @@ public final class Metrics {
         .labelNames(labelNames)
         .withoutExemplars()
         .register(registry);
-  }
-
-  public Gauge gauge(String name, String help, String... labelNames) {
-    define(name, Type.GAUGE, help, Stream.of(labelNames));
-    return Gauge.builder().name(name).help(help).labelNames(labelNames).register(registry);
   }
 
   /** A histogram of seconds. Each bucket is twice the previous one. */

@@ -151,10 +151,6 @@ public final class Settings {
     return isSet(key) ? Optional.of(Path.of(string(key))) : Optional.empty();
   }
 
-  public boolean bool(String key) {
-    return oneOf(key, "true", "false").equals("true");
-  }
-
   /**
    * @param min inclusive
    * @param max inclusive

@@ -53,7 +53,7 @@ class SettingsTest {
 
     assertEquals(7, settings.integer("threads", 1, 100));
     assertEquals(Duration.ofSeconds(5), settings.duration("warm.up"));
-    assertTrue(settings.bool("verbose"));
+    assertEquals("true", settings.oneOf("verbose", "true", "false"));
     assertEquals(HostPort.parse("127.0.0.1:9876"), settings.hostPort("listen"));
   }
 
@@ -162,7 +162,7 @@ class SettingsTest {
     refused(() -> settings.hostPort("listen"), "listen=9876", "command line", "host:port");
     refused(() -> settings.hostPorts("name.servers"), "name.servers=a:1,a:1", "without repeats");
     refused(() -> settings.oneOf("log.sync", "fsync", "os"), "log.sync=maybe", "fsync, os");
-    refused(() -> settings.bool("verbose"), "verbose=yes", "true, false");
+    refused(() -> settings.oneOf("verbose", "true", "false"), "verbose=yes", "true, false");
     refused(() -> settings.integer("threads", 1, 100), "threads=101", "from 1 to 100");
     refused(
         () -> settings.duration("warm.up", Duration.ofSeconds(1), Duration.ofSeconds(9)),

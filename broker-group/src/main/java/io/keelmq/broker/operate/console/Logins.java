@@ -19,7 +19,7 @@ final class Logins {
   static final int MAX_FAILURES = 10;
   static final Duration FAILURES_COUNT_FOR = Duration.ofMinutes(1);
 
-  /** Of sessions, and of addresses with failures. The oldest goes first. */
+  /** The limit of sessions, and of addresses with failures. The oldest entry goes first. */
   private static final int MAX_ENTRIES = 1_000;
 
   private static final int TOKEN_BYTES = 32;

@@ -169,7 +169,7 @@ final class Census {
     return flow;
   }
 
-  /** Of all pairs. For the thread that updates. */
+  /** The sum of all lags. Only the thread that updates the census may call it. */
   long lag() {
     return lag;
   }

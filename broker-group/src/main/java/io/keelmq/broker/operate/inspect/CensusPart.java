@@ -20,7 +20,10 @@ record CensusPart(
     Map<Pair, Census.OfPair> pairs,
     Optional<ActivityPosition> next) {
 
-  /** Of each kind. With the longest names and a problem for each, a page still fits a message. */
+  /**
+   * The rows of each kind on a page. With the longest names and a problem for each, a page still
+   * fits a message.
+   */
   static final int PAGE_ROWS = 5_000;
 
   static CensusPart all(Census census) {

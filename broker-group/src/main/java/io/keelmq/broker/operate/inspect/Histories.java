@@ -21,7 +21,10 @@ final class Histories {
   private static final int STEPS = 180;
   private static final int STEPS_PER_MINUTE = 3;
 
-  /** Of each of the three kinds. Together they take 4.3 MB; further ones have no history. */
+  /**
+   * The limit for each of the three kinds of series. Together they take 4.3 MB; further ones have
+   * no history.
+   */
   private static final int MAX_SERIES = 2_000;
 
   private final Map<Long, float[]> stored = new HashMap<>();

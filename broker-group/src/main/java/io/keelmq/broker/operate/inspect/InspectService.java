@@ -1,7 +1,6 @@
 package io.keelmq.broker.operate.inspect;
 
 import io.grpc.MethodDescriptor;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.read.RunRecords;
@@ -10,6 +9,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.common.Observers;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ExplainMessageRequest;
@@ -116,18 +116,12 @@ final class InspectService extends InspectGrpc.InspectImplBase {
       Optional<RpcError> refusal,
       StreamObserver<R> caller,
       Query<R> query) {
-    ((ServerCallStreamObserver<R>) caller).setOnCancelHandler(() -> {});
+    Observers.calm(caller);
     refusal.ifPresentOrElse(
         why -> caller.onError(context.refuse(why)),
         () ->
             LeaderCall.start(
-                context,
-                method,
-                request,
-                done ->
-                    context.atReadPoint(
-                        () -> queue(query, done), why -> done.accept(new Answer.NotDone<>(why))),
-                caller));
+                context, method, request, context.atReadPoint(done -> queue(query, done)), caller));
   }
 
   private <R> void queue(Query<R> query, Consumer<Answer<R>> done) {

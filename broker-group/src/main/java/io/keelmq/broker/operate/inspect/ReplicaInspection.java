@@ -268,7 +268,10 @@ final class ReplicaInspection {
         : CensusPart.all(census);
   }
 
-  /** Of everything. Only the leader knows the members of consumer groups. */
+  /**
+   * The activity of all topics and consumer groups. Only the leader knows the members of consumer
+   * groups.
+   */
   Activity.Builder activity() {
     Activity.Builder activity = activity(CensusPart::all);
     addPullingMembers(activity);
@@ -364,7 +367,7 @@ final class ReplicaInspection {
 
   /** Only the first broker group knows them, also those of topics in other broker groups. */
   private void addPullingMembers(Activity.Builder activity) {
-    if (!context.group().equals(context.groups().first())) {
+    if (!context.isFirst()) {
       return;
     }
     StateView state = context.replica().state();

@@ -3,6 +3,7 @@ package io.keelmq.broker.operate.remoting;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.rpc.Peers;
+import io.keelmq.common.Observers;
 import io.keelmq.v1.BrokerTrafficGrpc;
 import io.keelmq.v1.GetTrafficRequest;
 import io.keelmq.v1.ReplicaRoute;
@@ -27,8 +28,7 @@ final class ClusterTraffic extends BrokerTrafficGrpc.BrokerTrafficImplBase {
 
   @Override
   public void getTraffic(GetTrafficRequest request, StreamObserver<TrafficCounts> caller) {
-    caller.onNext(context.port().recentTraffic().counts(request));
-    caller.onCompleted();
+    Observers.respond(caller, context.port().recentTraffic().counts(request));
   }
 
   /** Blocks. The counts of a running broker that does not answer are unknown. */

@@ -36,7 +36,7 @@ final class StoreTimes {
     return ToolCluster.await(ChainBounds.locate(chain, request, queue -> home(topic, queue)));
   }
 
-  /** Of the message at an offset; 0 if there is none. */
+  /** The store time of the message at an offset; 0 if there is none. */
   long at(String topic, QueueChain chain, long offset) {
     QueueChain.Link link = chain.at(offset);
     Optional<ServerContext> group = home(topic, link.queue());

@@ -127,7 +127,7 @@ final class ToolCluster implements AutoCloseable {
                     ResponseCode.NO_GROUP, "consumer group " + name + " does not exist"));
   }
 
-  /** Of all broker groups. */
+  /** The activity of all broker groups. */
   Activity activity() {
     Activity activity = await(count().result());
     requireWhole(activity.getUnreachableGroupsList());

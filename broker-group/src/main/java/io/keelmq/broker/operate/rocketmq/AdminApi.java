@@ -5,7 +5,6 @@ import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.rocketmq.NamespaceFallbacks;
@@ -17,6 +16,7 @@ import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
+import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.v2.AdminGrpc;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Status;
@@ -109,7 +109,7 @@ public final class AdminApi implements AutoCloseable {
         method,
         ServerCalls.asyncUnaryCall(
             (request, observer) -> {
-              ((ServerCallStreamObserver<R>) observer).setOnCancelHandler(() -> {});
+              Observers.calm(observer);
               var caller = new UnaryCaller<R>(observer, status -> with(empty, status));
               Context call = Context.current();
               try {

@@ -213,7 +213,7 @@ record AdminMessages(AdminCluster cluster, RocketmqOptions options, InstantSourc
     return response.build();
   }
 
-  /** Of the first retained message at or after an offset; 0 if there is none. */
+  /** The store time of the first retained message at or after an offset; 0 if there is none. */
   private long timeFrom(QueueProgress queue, long offset) {
     var search =
         FindMessagesRequest.newBuilder()

@@ -2,8 +2,9 @@ package io.keelmq.broker.replica.datadir;
 
 import io.keelmq.broker.replica.datadir.ReplicaIdentity.Stage;
 import io.keelmq.failpoint.Failpoint;
+import io.keelmq.raftlog.disk.Disk;
+import io.keelmq.raftlog.disk.RealDisk;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -25,6 +26,7 @@ public final class Quarantine {
 
   static final int KEPT = 1;
   private static final String PREFIX = "set-aside-";
+  private static final Disk DISK = new RealDisk();
 
   private final Path dataFolder;
 
@@ -47,7 +49,7 @@ public final class Quarantine {
     Failpoint.ASIDE_FOLDER_MADE.hit();
     // Stored with the quarantined data, so that it can be restored as it was.
     new IdentityFile(target).write(former);
-    sync(dataFolder);
+    DISK.forceDirectory(dataFolder);
     Failpoint.ASIDE_NAMED.hit();
     new IdentityFile(dataFolder).write(former.at(Stage.EMPTYING));
     Failpoint.ASIDE_ANNOUNCED.hit();
@@ -63,8 +65,8 @@ public final class Quarantine {
       Files.move(entry, target.resolve(entry.getFileName()), StandardCopyOption.ATOMIC_MOVE);
       Failpoint.ASIDE_ENTRY_MOVED.hit();
     }
-    sync(target);
-    sync(dataFolder);
+    DISK.forceDirectory(target);
+    DISK.forceDirectory(dataFolder);
     Failpoint.ASIDE_MOVED.hit();
     new IdentityFile(dataFolder).write(emptying.at(Stage.EMPTIED));
     for (Path old : all.subList(0, Math.max(0, all.size() - KEPT))) {
@@ -107,11 +109,5 @@ public final class Quarantine {
       }
     }
     return found;
-  }
-
-  private static void sync(Path folder) throws IOException {
-    try (var channel = FileChannel.open(folder)) {
-      channel.force(true);
-    }
   }
 }

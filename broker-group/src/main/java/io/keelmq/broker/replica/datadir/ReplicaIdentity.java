@@ -175,10 +175,6 @@ public record ReplicaIdentity(Plan plan, String node, Stage stage) {
     return plan.members().stream().filter(member -> member.node().equals(name)).findFirst();
   }
 
-  Optional<Member> member(PeerId peer) {
-    return plan.members().stream().filter(member -> peerId(member).equals(peer)).findFirst();
-  }
-
   public static PeerId peerId(Member member) {
     var address = HostPort.parse(member.raftAddress());
     return new PeerId(address.host(), address.port(), member.incarnation());

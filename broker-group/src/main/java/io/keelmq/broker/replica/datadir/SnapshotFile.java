@@ -52,13 +52,14 @@ public record SnapshotFile(String name, long bytes, int checksum, Optional<Conte
    */
   public static SnapshotFile of(String name, LocalFileMeta listed) throws BadSnapshotException {
     if (!NAME.matcher(name).matches() || name.endsWith("..")) {
-      throw new BadSnapshotException("a snapshot has no file \"%s\"".formatted(abridged(name)));
+      throw new BadSnapshotException(
+          "a snapshot has no file \"%s\"".formatted(ChecksummedText.abridged(name)));
     }
     Matcher found = LISTED.matcher(listed.getChecksum());
     if (!found.matches()) {
       throw new BadSnapshotException(
           "file %s is listed as \"%s\", expected a checksum and a length"
-              .formatted(name, abridged(listed.getChecksum())));
+              .formatted(name, ChecksummedText.abridged(listed.getChecksum())));
     }
     return new SnapshotFile(
         name,
@@ -78,9 +79,5 @@ public record SnapshotFile(String name, long bytes, int checksum, Optional<Conte
 
   public boolean isSidecar() {
     return name.endsWith(".idx");
-  }
-
-  private static String abridged(String text) {
-    return text.length() <= 80 ? text : text.substring(0, 80) + "...";
   }
 }

@@ -19,7 +19,7 @@ final class OldRows {
 
   private static final int SPANS_PER_READ = 256;
 
-  /** Of the first read in a span. Each further one is twice as large. */
+  /** The rows of the first read in a span. Each further read is twice as large. */
   private static final int LEAST_ROWS = 16;
 
   private static final int MOST_ROWS = 1_024;

@@ -37,7 +37,7 @@ public final class RowLedger implements RowObserver {
 
   private static final Logger LOG = LoggerFactory.getLogger(RowLedger.class);
 
-  /** Of the stored tallies. Those of another version are discarded. */
+  /** The version of the stored tallies. Tallies of another version are discarded. */
   private static final int VERSION = 1;
 
   private final RocksTables store;

@@ -77,9 +77,7 @@ public final class AccessCalls {
    * @param request with its origin
    */
   public LeaderCall.AtLeader<ChangeAccessResponse> change(ChangeAccessRequest request) {
-    return done ->
-        context.atReadPoint(
-            () -> decide(request, done), why -> done.accept(new Answer.NotDone<>(why)));
+    return context.atReadPoint(done -> decide(request, done));
   }
 
   private void decide(ChangeAccessRequest request, Consumer<Answer<ChangeAccessResponse>> done) {

@@ -48,24 +48,14 @@ public final class AdminChanges {
 
   private final ServerContext context;
   private final long originId;
-  private final AtomicLong sequence;
+  private final AtomicLong sequence = new AtomicLong();
 
   /**
    * @param originId random, not 0, unique to this process
    */
   public AdminChanges(ServerContext context, long originId) {
-    this(context, originId, new AtomicLong());
-  }
-
-  private AdminChanges(ServerContext context, long originId, AtomicLong sequence) {
     this.context = context;
     this.originId = originId;
-    this.sequence = sequence;
-  }
-
-  /** The same for another broker group. */
-  public AdminChanges in(ServerContext other) {
-    return new AdminChanges(other, originId, sequence);
   }
 
   /** Returns the caller's origin of a change, or a new one. */
@@ -273,9 +263,7 @@ public final class AdminChanges {
 
   /** Converts the targets to offsets on the leader, and moves the group there. */
   LeaderCall.AtLeader<GetOffsetsResponse> seek(SeekOffsetsRequest request) {
-    return done ->
-        context.atReadPoint(
-            () -> seekNow(request, done), why -> done.accept(new LeaderCall.Answer.NotDone<>(why)));
+    return context.atReadPoint(done -> seekNow(request, done));
   }
 
   private void seekNow(

@@ -2,7 +2,6 @@ package io.keelmq.broker.serve.admin;
 
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.Replica;
@@ -20,6 +19,7 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Command;
+import io.keelmq.common.Observers;
 import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.AccessList;
 import io.keelmq.v1.AddBrokerGroupRequest;
@@ -499,7 +499,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void listHeld(ListHeldRequest request, StreamObserver<ListHeldResponse> caller) {
-    letCancel(caller);
+    Observers.calm(caller);
     afterReadPoint(
         caller,
         RequestChecks.listHeld(request),
@@ -510,7 +510,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void transferLeadership(
       TransferLeadershipRequest request, StreamObserver<TransferLeadershipResponse> caller) {
     Optional<String> node = Optional.of(request.getNode()).filter(name -> !name.isEmpty());
-    letCancel(caller);
+    Observers.calm(caller);
     context.call(
         Context.current()
             .wrap(
@@ -682,7 +682,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void takeSnapshot(
       TakeSnapshotRequest request, StreamObserver<TakeSnapshotResponse> caller) {
-    letCancel(caller);
+    Observers.calm(caller);
     replicaCalls.takeSnapshot(caller);
   }
 
@@ -797,7 +797,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       MethodDescriptor<Q, R> method,
       Q request,
       Supplier<LeaderCall.AtLeader<R>> atLeader) {
-    letCancel(caller);
+    Observers.calm(caller);
     if (refusal.isPresent()) {
       caller.onError(context.refuse(refusal.get()));
       return;
@@ -812,7 +812,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
    * Answers from this replica's state once that includes everything acknowledged before the call.
    */
   private <R> void query(StreamObserver<R> caller, Optional<RpcError> refusal, Query<R> query) {
-    letCancel(caller);
+    Observers.calm(caller);
     afterReadPoint(
         caller,
         refusal,
@@ -857,13 +857,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       caller.onError(context.refuse(RpcError.internal(e)));
       return;
     }
-    caller.onNext(response);
-    caller.onCompleted();
+    Observers.respond(caller, response);
   }
 
   /** Runs an operation on this replica alone. It may block on disk. */
   private <R> void here(StreamObserver<R> caller, Step<R> step) {
-    letCancel(caller);
+    Observers.calm(caller);
     context.call(
         () -> {
           R response;
@@ -877,17 +876,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             caller.onError(context.refuse(RpcError.internal(e)));
             return;
           }
-          caller.onNext(response);
-          caller.onCompleted();
+          Observers.respond(caller, response);
         },
         why -> caller.onError(context.refuse(why)));
-  }
-
-  /**
-   * With a cancel handler, an answer to a disconnected caller is dropped instead of causing an
-   * exception.
-   */
-  private static void letCancel(StreamObserver<?> caller) {
-    ((ServerCallStreamObserver<?>) caller).setOnCancelHandler(() -> {});
   }
 }

@@ -14,6 +14,7 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.common.Observers;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.HeldMessage;
 import io.keelmq.v1.ListHeldRequest;
@@ -96,8 +97,7 @@ public final class HeldListing {
     } finally {
       waiting.decrementAndGet();
     }
-    caller.onNext(response);
-    caller.onCompleted();
+    Observers.respond(caller, response);
   }
 
   private ListHeldResponse list(StateView state, MessageLog log, ListHeldRequest request)

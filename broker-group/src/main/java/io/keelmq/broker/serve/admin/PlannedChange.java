@@ -25,17 +25,15 @@ interface PlannedChange<R> {
   }
 
   static <R> AtLeader<R> of(ServerContext context, PlannedChange<R> change) {
-    return done ->
-        context.atReadPoint(
-            () -> {
-              try {
-                change.plan(context.replica().state()).run(done);
-              } catch (ReadStarts.InvalidRequest invalid) {
-                done.accept(new Answer.Refused<>(invalid.why()));
-              } catch (RunRecords.NotReadable e) {
-                done.accept(new Answer.NotDone<>(RpcError.noLeader(e.getMessage())));
-              }
-            },
-            why -> done.accept(new Answer.NotDone<>(why)));
+    return context.atReadPoint(
+        done -> {
+          try {
+            change.plan(context.replica().state()).run(done);
+          } catch (ReadStarts.InvalidRequest invalid) {
+            done.accept(new Answer.Refused<>(invalid.why()));
+          } catch (RunRecords.NotReadable e) {
+            done.accept(new Answer.NotDone<>(RpcError.noLeader(e.getMessage())));
+          }
+        });
   }
 }

@@ -32,8 +32,7 @@ final class ReplicaCalls {
   void prepare(ReplicaPlan plan) throws ReplicaControl.Refused {
     Optional<String> cluster = context.groups().clusterId();
     // The first group is what makes a broker part of a cluster.
-    if (!context.group().equals(context.groups().first())
-        && !cluster.equals(Optional.of(plan.getClusterId()))) {
+    if (!context.isFirst() && !cluster.equals(Optional.of(plan.getClusterId()))) {
       throw new ReplicaControl.Refused(
           ReplicaControl.Refused.Reason.IDENTITY_MISMATCH,
           "group %s was planned for cluster %s, but this broker is part of %s: all broker groups have the cluster id of the first one"

@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.admin;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaControl.DiskTrouble;
+import io.keelmq.common.Observers;
 import io.keelmq.v1.ReportLowDiskRequest;
 import io.keelmq.v1.ReportLowDiskResponse;
 import io.keelmq.v1.ReportNotStandingRequest;
@@ -22,8 +23,7 @@ public final class StorageService extends StorageGrpc.StorageImplBase {
   public void reportLowDisk(
       ReportLowDiskRequest request, StreamObserver<ReportLowDiskResponse> caller) {
     control.heard(request.getNode(), DiskTrouble.LOW);
-    caller.onNext(ReportLowDiskResponse.getDefaultInstance());
-    caller.onCompleted();
+    Observers.respond(caller, ReportLowDiskResponse.getDefaultInstance());
   }
 
   @Override
@@ -32,7 +32,6 @@ public final class StorageService extends StorageGrpc.StorageImplBase {
     control.heard(
         request.getNode(),
         request.getOnProbation() ? DiskTrouble.ON_PROBATION : DiskTrouble.NOT_STANDING);
-    caller.onNext(ReportNotStandingResponse.getDefaultInstance());
-    caller.onCompleted();
+    Observers.respond(caller, ReportNotStandingResponse.getDefaultInstance());
   }
 }

@@ -97,10 +97,7 @@ final class BrokerGroupServices {
             context::heldName);
     this.follower = new CatalogueFollower(context);
     this.outbox = new OutboxForwarder(context, readers);
-    this.moves =
-        context.group().equals(context.groups().first())
-            ? Optional.of(new TopicMoves(context))
-            : Optional.empty();
+    this.moves = context.isFirst() ? Optional.of(new TopicMoves(context)) : Optional.empty();
     var consumerGroups = new SharedConsumerGroups(context, follower);
     var creator = new ConsumerGroupCreator(context, options, Optional.of(consumerGroups));
     this.streams =

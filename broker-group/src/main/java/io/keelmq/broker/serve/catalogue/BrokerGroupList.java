@@ -81,8 +81,7 @@ public final class BrokerGroupList {
    * again succeeds. Runs at the leader.
    */
   public LeaderCall.AtLeader<BrokerGroup> add(String name) {
-    return done ->
-        first.atReadPoint(() -> addNow(name, done), why -> done.accept(new Answer.NotDone<>(why)));
+    return first.atReadPoint(done -> addNow(name, done));
   }
 
   private void addNow(String name, Consumer<Answer<BrokerGroup>> done) {

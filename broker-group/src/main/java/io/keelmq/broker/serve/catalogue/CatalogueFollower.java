@@ -77,13 +77,8 @@ public final class CatalogueFollower {
     this.registering = new LeaderTask(context, () -> registration.round(followedVersion));
   }
 
-  /** Whether this group has the catalogue, so that there is nothing to follow. */
-  private boolean isFirst() {
-    return context.group().equals(context.groups().first());
-  }
-
   public void start() {
-    if (!isFirst()) {
+    if (!context.isFirst()) {
       copying.startWithLeadership();
     }
     polling.repeat();
@@ -100,7 +95,7 @@ public final class CatalogueFollower {
     if (followedVersion > 0) {
       registering.run();
     }
-    if (!isFirst() && (++polls % ASK_EVERY_POLLS == 0 || !hasLocalVersion())) {
+    if (!context.isFirst() && (++polls % ASK_EVERY_POLLS == 0 || !hasLocalVersion())) {
       copying.run();
     }
     return DONE;
@@ -126,7 +121,7 @@ public final class CatalogueFollower {
    * @param done called once, on any thread, with the reason if the group could not follow
    */
   public void followTo(long version, Consumer<Optional<RpcError>> done) {
-    if (isFirst()) {
+    if (context.isFirst()) {
       done.accept(Optional.empty());
       return;
     }
@@ -185,10 +180,7 @@ public final class CatalogueFollower {
         full.after(Math.max(followedVersion, context.replica().state().catalogueVersion()));
     var request = GetChangesRequest.newBuilder().setAfterVersion(after).build();
     return context
-        .groups()
-        .peers()
-        .callLeader(
-            context.groups().first(), CatalogueGrpc.getGetChangesMethod(), request, CALL_MILLIS)
+        .callFirst(CatalogueGrpc.getGetChangesMethod(), request, CALL_MILLIS)
         .thenComposeAsync(
             changes -> propose(settings(changes), () -> apply(full, after, changes)),
             context.port().calls());

@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
@@ -14,6 +13,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.StateRecords.CatalogueChanges;
+import io.keelmq.common.Observers;
 import io.keelmq.v1.AnnounceSubscriptionRequest;
 import io.keelmq.v1.AnnounceSubscriptionResponse;
 import io.keelmq.v1.BindNamespaceRequest;
@@ -77,8 +77,8 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
 
   @Override
   public void getChanges(GetChangesRequest request, StreamObserver<GetChangesResponse> caller) {
-    letCancel(caller);
-    if (!context.group().equals(context.groups().first())) {
+    Observers.calm(caller);
+    if (!context.isFirst()) {
       caller.onError(
           context.refuse(
               RpcError.invalid(
@@ -139,15 +139,14 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
 
   @Override
   public void follow(FollowRequest request, StreamObserver<FollowResponse> caller) {
-    letCancel(caller);
+    Observers.calm(caller);
     Runnable answer =
-        () -> {
-          caller.onNext(
-              FollowResponse.newBuilder()
-                  .setFeatureLevel(context.replica().state().features().level())
-                  .build());
-          caller.onCompleted();
-        };
+        () ->
+            Observers.respond(
+                caller,
+                FollowResponse.newBuilder()
+                    .setFeatureLevel(context.replica().state().features().level())
+                    .build());
     follower.followTo(
         request.getVersion(),
         failure ->
@@ -161,7 +160,7 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
   @Override
   public void listSubscriptions(
       ListSubscriptionsRequest request, StreamObserver<ListSubscriptionsResponse> caller) {
-    letCancel(caller);
+    Observers.calm(caller);
     readAt(
         request.getCatalogueVersion(),
         caller,
@@ -205,7 +204,7 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
   @Override
   public void checkConversion(
       ConsumerGroup request, StreamObserver<CheckConversionResponse> caller) {
-    letCancel(caller);
+    Observers.calm(caller);
     read(caller, () -> ConsumerGroupConversion.check(context.replica().state(), request));
   }
 
@@ -258,14 +257,14 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
   @Override
   public void listMessageIds(
       ListMessageIdsRequest request, StreamObserver<ListMessageIdsResponse> caller) {
-    letCancel(caller);
+    Observers.calm(caller);
     readAt(request.getCatalogueVersion(), caller, () -> transfers.messageIds(request));
   }
 
   @Override
   public void listTopicUse(
       ListTopicUseRequest request, StreamObserver<ListTopicUseResponse> caller) {
-    letCancel(caller);
+    Observers.calm(caller);
     readAt(
         request.getCatalogueVersion(),
         caller,
@@ -291,20 +290,16 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
 
   @Override
   public void isConsumed(IsConsumedRequest request, StreamObserver<IsConsumedResponse> caller) {
-    letCancel(caller);
+    Observers.calm(caller);
     read(caller, () -> transfers.isConsumed(request));
   }
 
   /** Runs a change on a thread that may read rows, and answers when it reports no failure. */
   private <R> void change(
       StreamObserver<R> caller, R response, Consumer<Consumer<Optional<RpcError>>> change) {
-    letCancel(caller);
+    Observers.calm(caller);
     Consumer<RpcError> refuse = why -> caller.onError(context.refuse(why));
-    Runnable answer =
-        () -> {
-          caller.onNext(response);
-          caller.onCompleted();
-        };
+    Runnable answer = () -> Observers.respond(caller, response);
     context.call(() -> change.accept(failure -> failure.ifPresentOrElse(refuse, answer)), refuse);
   }
 
@@ -324,15 +319,6 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
   /** Answers from the state that includes everything acknowledged before the call. */
   private <R> void read(StreamObserver<R> caller, Supplier<R> answer) {
     context.atReadPoint(
-        () -> {
-          caller.onNext(answer.get());
-          caller.onCompleted();
-        },
-        why -> caller.onError(context.refuse(why)));
-  }
-
-  /** With a cancel handler, an answer to a disconnected caller is dropped. */
-  private static void letCancel(StreamObserver<?> caller) {
-    ((ServerCallStreamObserver<?>) caller).setOnCancelHandler(() -> {});
+        () -> Observers.respond(caller, answer.get()), why -> caller.onError(context.refuse(why)));
   }
 }

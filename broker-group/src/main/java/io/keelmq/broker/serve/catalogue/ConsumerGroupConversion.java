@@ -39,19 +39,16 @@ public record ConsumerGroupConversion(ServerContext first) {
     AtLeader<ConsumerGroup> convert = done -> askAll(wanted, request.getOrigin(), done);
     AtLeader<ConsumerGroup> guarded =
         request.getForce() ? convert : new ConsumerRemovals(first).withoutMembers(name, convert);
-    return done ->
-        first.atReadPoint(
-            () -> {
-              if (first.replica().state().consumerGroup(name).isPresent()) {
-                guarded.run(done);
-              } else {
-                done.accept(
-                    refused(
-                        Code.CONSUMER_GROUP_NOT_FOUND,
-                        "consumer group " + name + " does not exist"));
-              }
-            },
-            why -> done.accept(new Answer.NotDone<>(why)));
+    return first.atReadPoint(
+        done -> {
+          if (first.replica().state().consumerGroup(name).isPresent()) {
+            guarded.run(done);
+          } else {
+            done.accept(
+                refused(
+                    Code.CONSUMER_GROUP_NOT_FOUND, "consumer group " + name + " does not exist"));
+          }
+        });
   }
 
   private void askAll(ConsumerGroup wanted, Origin origin, Consumer<Answer<ConsumerGroup>> done) {

@@ -53,13 +53,7 @@ final class ConsumerGroupRegistration {
             .addAllConsumerGroups(groups.stream().map(ReplyMapper::group).toList())
             .build();
     return context
-        .groups()
-        .peers()
-        .callLeader(
-            context.groups().first(),
-            CatalogueGrpc.getRegisterConsumerGroupsMethod(),
-            request,
-            CALL_MILLIS)
+        .callFirst(CatalogueGrpc.getRegisterConsumerGroupsMethod(), request, CALL_MILLIS)
         .thenComposeAsync(
             confirmed -> {
               confirmedId = groups.get(groups.size() - 1).id();

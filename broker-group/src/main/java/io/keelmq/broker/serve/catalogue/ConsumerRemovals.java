@@ -120,13 +120,11 @@ public record ConsumerRemovals(ServerContext first) {
                 request.getConsumerGroup(),
                 member -> member.getTopic().equals(request.getTopic()),
                 drop);
-    return done ->
-        first.atReadPoint(
-            () ->
-                check(request)
-                    .ifPresentOrElse(
-                        why -> done.accept(new Answer.Refused<>(why)), () -> guarded.run(done)),
-            why -> done.accept(new Answer.NotDone<>(why)));
+    return first.atReadPoint(
+        done ->
+            check(request)
+                .ifPresentOrElse(
+                    why -> done.accept(new Answer.Refused<>(why)), () -> guarded.run(done)));
   }
 
   private Optional<RpcError> check(UnsubscribeRequest request) {

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class OutboxForwarder {
 
-  /** Of one batch. A single run may be larger. */
+  /** The size limit of a batch. A single run may be larger. */
   private static final int MAX_BYTES = 1 << 20;
 
   private static final long CALL_MILLIS = 3_000;

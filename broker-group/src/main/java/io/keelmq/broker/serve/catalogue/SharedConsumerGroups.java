@@ -30,7 +30,7 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
    * @param settings of a new group
    */
   public void find(String name, ConsumerGroupSettings settings, Runnable then) {
-    if (isFirst() || context.replica().state().consumerGroup(name).isPresent()) {
+    if (context.isFirst() || context.replica().state().consumerGroup(name).isPresent()) {
       then.run();
       return;
     }
@@ -83,7 +83,7 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
                 done.accept(new ProposalOutcome.Applied(index, conflict.get()));
               } else if (takesKind && fifo) {
                 makeFifo(name, subscribe);
-              } else if (takesKind && !isFirst()) {
+              } else if (takesKind && !context.isFirst()) {
                 // The catalogue must learn the kind, or it would refuse to change the group's
                 // attempts.
                 create(context, name, ConsumerGroupSettings.of(ConsumptionKind.LEASE), subscribe);
@@ -108,11 +108,7 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
         context,
         name,
         settings,
-        isFirst() ? here : () -> follower.followTo(0, followed -> here.run()));
-  }
-
-  private boolean isFirst() {
-    return context.group().equals(context.groups().first());
+        context.isFirst() ? here : () -> follower.followTo(0, followed -> here.run()));
   }
 
   /**
@@ -128,13 +124,7 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
             .setConsumerGroup(ReplyMapper.group(name, settings))
             .build();
     context
-        .groups()
-        .peers()
-        .callLeader(
-            context.groups().first(),
-            AdminGrpc.getCreateConsumerGroupMethod(),
-            request,
-            CALL_MILLIS)
+        .callFirst(AdminGrpc.getCreateConsumerGroupMethod(), request, CALL_MILLIS)
         .whenComplete((created, failure) -> then.run());
   }
 }

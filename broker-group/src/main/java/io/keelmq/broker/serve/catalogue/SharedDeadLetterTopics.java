@@ -44,7 +44,7 @@ public record SharedDeadLetterTopics(ServerContext context) {
    */
   public <R> AtLeader<R> after(
       Origin origin, AtLeader<R> change, String topic, long retentionMillis) {
-    AtLeader<R> own = isFirst() ? change : recorded(origin, change, topic, retentionMillis);
+    AtLeader<R> own = context.isFirst() ? change : recorded(origin, change, topic, retentionMillis);
     return ifFirstAnswers(shared(origin, own, topic, retentionMillis));
   }
 
@@ -58,17 +58,14 @@ public record SharedDeadLetterTopics(ServerContext context) {
   private <R> AtLeader<R> ifFirstAnswers(AtLeader<R> change) {
     return done -> {
       StateView state = context.replica().state();
-      if (isFirst()) {
+      if (context.isFirst()) {
         change.run(done);
         return;
       }
       var probe = GetChangesRequest.newBuilder().setAfterVersion(state.catalogueVersion()).build();
       Consumer<RpcError> notDone = why -> done.accept(new Answer.NotDone<>(why));
       context
-          .groups()
-          .peers()
-          .callLeader(
-              context.groups().first(), CatalogueGrpc.getGetChangesMethod(), probe, PROBE_MILLIS)
+          .callFirst(CatalogueGrpc.getGetChangesMethod(), probe, PROBE_MILLIS)
           .whenComplete(
               (reply, failure) -> {
                 if (failure == null) {
@@ -146,18 +143,12 @@ public record SharedDeadLetterTopics(ServerContext context) {
                     ? answer
                     : new Answer.Unclear<>(
                         "the first broker group has not stored the settings of the topic"));
-    if (isFirst()) {
+    if (context.isFirst()) {
       store(request, failure -> shared.accept(failure.isEmpty()));
       return;
     }
     context
-        .groups()
-        .peers()
-        .callLeader(
-            context.groups().first(),
-            CatalogueGrpc.getShareDeadLetterSettingsMethod(),
-            request,
-            CALL_MILLIS)
+        .callFirst(CatalogueGrpc.getShareDeadLetterSettingsMethod(), request, CALL_MILLIS)
         .whenComplete((reply, failure) -> shared.accept(failure == null));
   }
 
@@ -176,10 +167,6 @@ public record SharedDeadLetterTopics(ServerContext context) {
     String topic = request.getTopic();
     return new DeadLetterSettings(
         topic, request.getRetentionMillis(), state.topic(topic).map(Topic::queues).orElse(1));
-  }
-
-  private boolean isFirst() {
-    return context.group().equals(context.groups().first());
   }
 
   /** In the first group: stores the settings, and lets the other groups copy them. Reads rows. */

@@ -78,7 +78,7 @@ final class SharedSubscriptions {
 
   /** A topic may have got another broker group without this one knowing it. */
   private boolean mayBeShared(String consumerGroup) {
-    return !context.group().equals(context.groups().first())
+    return !context.isFirst()
         && context
             .replica()
             .state()

@@ -56,8 +56,8 @@ public final class ReachableBrokerGroups implements BrokerGroups {
   private volatile Map<String, TopicLayout> layouts = new ConcurrentHashMap<>();
 
   /**
-   * Of the groups on this broker, because each SDK consumer asks every few seconds. Replaced like
-   * the layouts.
+   * The voters of the groups on this broker. They are cached, because each SDK consumer asks every
+   * few seconds, and replaced like the layouts.
    */
   private volatile Map<String, Map<String, HostPort>> knownVoters = new ConcurrentHashMap<>();
 

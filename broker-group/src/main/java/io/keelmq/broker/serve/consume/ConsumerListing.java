@@ -40,17 +40,13 @@ public record ConsumerListing(
 
   /** Clients that pull cannot consume in a lease group, so its list does not wait for them. */
   private boolean mayHavePullingMembers() {
-    return isFirst()
+    return context.isFirst()
         && context
             .replica()
             .state()
             .consumerGroup(consumerGroup)
             .filter(group -> group.kind() == ConsumptionKind.OFFSET)
             .isPresent();
-  }
-
-  private boolean isFirst() {
-    return context.group().equals(context.groups().first());
   }
 
   private LeaderCall.Answer<ListConsumersResponse> answer() {
@@ -81,7 +77,7 @@ public record ConsumerListing(
                         .isPresent()));
       }
     }
-    if (isFirst()) {
+    if (context.isFirst()) {
       response.addAllMembers(context.port().clients().pulling().of(consumerGroup));
     }
     return new LeaderCall.Answer.Final<>(response.build());

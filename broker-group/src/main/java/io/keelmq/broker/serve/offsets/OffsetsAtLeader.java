@@ -43,7 +43,7 @@ record OffsetsAtLeader(ServerContext context) {
   private static final OffsetsChanged CHANGED = OffsetsChanged.getDefaultInstance();
 
   AtLeader<GetPositionResponse> position(GetPositionRequest request) {
-    return atReadPoint(
+    return context.atReadPoint(
         done -> {
           if (request.getStarts() && isImported(state().caching(), request)) {
             // The import may move the offset until the group has begun, so it is read afterwards.
@@ -152,8 +152,7 @@ record OffsetsAtLeader(ServerContext context) {
 
   /** This broker group may not have copied the queue from the catalogue yet. */
   private Answer<GetPositionResponse> missing(GetPositionRequest request) {
-    boolean isFirst = context.group().equals(context.groups().first());
-    return isFirst
+    return context.isFirst()
         ? new Answer.Refused<>(
             new RpcError(
                 Code.QUEUE_NOT_FOUND,
@@ -189,7 +188,8 @@ record OffsetsAtLeader(ServerContext context) {
                   wanted, allowed -> propose(allowed, reply -> locked(reply, refusal)).run(done));
         };
     // An outdated state could miss that a queue replaced another one.
-    return asOffsetGroup(request.getConsumerGroup(), request.getTopic(), atReadPoint(inOrder));
+    return asOffsetGroup(
+        request.getConsumerGroup(), request.getTopic(), context.atReadPoint(inOrder));
   }
 
   private static Answer<LockedQueues> locked(Reply reply, String refusal) {
@@ -201,7 +201,7 @@ record OffsetsAtLeader(ServerContext context) {
 
   AtLeader<OffsetsChanged> unlock(QueueLocks request) {
     Command.UnlockQueues command = OffsetCodec.unlock(request);
-    return atReadPoint(
+    return context.atReadPoint(
         done -> {
           if (command.queues().stream()
               .flatMap(
@@ -247,7 +247,7 @@ record OffsetsAtLeader(ServerContext context) {
           done.accept(
               new Answer.Final<>(FilterLists.encode(state().memberFilters(topicId, groupId))));
         };
-    return atReadPoint(
+    return context.atReadPoint(
         done -> {
           if (!state().features().allows(Feature.HAND_OVERS)
               || !state().isChangedBy(command, context.replica().logTimeMillis())) {
@@ -258,7 +258,7 @@ record OffsetsAtLeader(ServerContext context) {
               .run(
                   answer -> {
                     if (answer instanceof Answer.Final) {
-                      atReadPoint(stored).run(done);
+                      context.atReadPoint(stored).run(done);
                     } else {
                       done.accept(answer);
                     }
@@ -314,8 +314,7 @@ record OffsetsAtLeader(ServerContext context) {
           Optional<RpcError> refusal = RequestChecks.consumerGroup(group);
           if (refusal.isPresent()) {
             done.accept(new Answer.Refused<>(refusal.get()));
-          } else if (state().caching().consumerGroup(group).isPresent()
-              || context.group().equals(context.groups().first())) {
+          } else if (state().caching().consumerGroup(group).isPresent() || context.isFirst()) {
             checked.run(done);
           } else {
             SharedConsumerGroups.create(
@@ -351,7 +350,7 @@ record OffsetsAtLeader(ServerContext context) {
    */
   private <R> AtLeader<R> afterCatalogue(String group, AtLeader<R> change) {
     return done -> {
-      if (context.group().equals(context.groups().first())
+      if (context.isFirst()
           || state()
               .caching()
               .consumerGroup(group)
@@ -383,11 +382,6 @@ record OffsetsAtLeader(ServerContext context) {
   private <R> AtLeader<R> withRows(AtLeader<R> next) {
     return done ->
         context.call(() -> next.run(done), full -> done.accept(new Answer.NotDone<>(full)));
-  }
-
-  private <R> AtLeader<R> atReadPoint(AtLeader<R> next) {
-    return done ->
-        context.atReadPoint(() -> next.run(done), why -> done.accept(new Answer.NotDone<>(why)));
   }
 
   private StateView state() {

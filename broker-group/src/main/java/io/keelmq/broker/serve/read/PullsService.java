@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.rpc.ClientLimits;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.common.Observers;
 import io.keelmq.v1.AwaitChangeRequest;
 import io.keelmq.v1.AwaitChangeResponse;
 import io.keelmq.v1.FetchRequest;
@@ -81,8 +82,7 @@ public final class PullsService extends PullsGrpc.PullsImplBase {
               open.remove(changed);
               limit.release(1);
               timeout.cancel(false);
-              caller.onNext(AwaitChangeResponse.getDefaultInstance());
-              caller.onCompleted();
+              Observers.respond(caller, AwaitChangeResponse.getDefaultInstance());
             });
     waits.await(request, changed);
     if (stopping) {

@@ -12,6 +12,7 @@ import io.keelmq.broker.state.machine.CachedResult;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.common.Observers;
 import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.LocateRequest;
@@ -108,8 +109,7 @@ public final class QueueReads {
     atReplica.run(
         answer -> {
           if (answer instanceof Answer.Final<R> done) {
-            caller.onNext(done.response());
-            caller.onCompleted();
+            Observers.respond(caller, done.response());
           } else if (answer instanceof Answer.Refused<R> refused) {
             caller.onError(group.refuse(refused.why()));
           } else {
@@ -119,10 +119,8 @@ public final class QueueReads {
   }
 
   static AtLeader<LocateResponse> locating(ServerContext group, LocateRequest request) {
-    return done ->
-        group.atReadPoint(
-            () -> done.accept(QueueFetch.guarded(() -> locate(group.replica(), request))),
-            why -> done.accept(new Answer.NotDone<>(why)));
+    return group.atReadPoint(
+        done -> done.accept(QueueFetch.guarded(() -> locate(group.replica(), request))));
   }
 
   private static Answer<LocateResponse> locate(Replica replica, LocateRequest request) {

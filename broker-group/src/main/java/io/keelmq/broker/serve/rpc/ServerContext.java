@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.rpc;
 
 import io.grpc.Context;
 import io.grpc.Deadline;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ReadPoint;
@@ -13,10 +14,10 @@ import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.Code;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 /**
  * What the calls of one broker group share. Immutable.
@@ -54,6 +55,17 @@ public record ServerContext(
 
   public boolean initialized() {
     return replica.leadership().role() != Leadership.Role.UNINITIALIZED;
+  }
+
+  /** Whether this is the first broker group, which has the catalogue. */
+  public boolean isFirst() {
+    return group.equals(groups.first());
+  }
+
+  /** Calls the leader of the first broker group; see {@link Peers#callLeader}. */
+  public <Q, R> CompletableFuture<R> callFirst(
+      MethodDescriptor<Q, R> method, Q request, long limitMillis) {
+    return groups.peers().callLeader(groups.first(), method, request, limitMillis);
   }
 
   /** The id of a pending message of this group for clients. */
@@ -151,6 +163,12 @@ public record ServerContext(
                 refused));
   }
 
+  /** Runs a call at a read point. A call that does not reach one can be repeated. */
+  public <R> LeaderCall.AtLeader<R> atReadPoint(LeaderCall.AtLeader<R> call) {
+    return done ->
+        atReadPoint(() -> call.run(done), why -> done.accept(new LeaderCall.Answer.NotDone<>(why)));
+  }
+
   /** See {@link PortContext#callLater}. */
   public void callLater(Runnable task, long delayMillis) {
     port.callLater(task, delayMillis);
@@ -159,11 +177,6 @@ public record ServerContext(
   /** One thread; its tasks must not block. */
   public ScheduledExecutorService timer() {
     return port.timer();
-  }
-
-  /** Monotonic. */
-  public LongSupplier nanoClock() {
-    return port.nanoClock();
   }
 
   public long now() {

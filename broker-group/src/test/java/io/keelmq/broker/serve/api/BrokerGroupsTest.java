@@ -255,14 +255,14 @@ class BrokerGroupsTest {
 
     assertTrue(reader.response().hasOpened());
     assertTrue(reader.response().hasBatch());
-    cluster.runUntil(() -> serving().stats().readMessages() > 2);
-    assertStopsBelow(messages / 2, () -> serving().stats().readMessages());
+    cluster.runUntil(() -> serving().stats().readMessages.sum() > 2);
+    assertStopsBelow(messages / 2, () -> serving().stats().readMessages.sum());
     reader.take(Integer.MAX_VALUE);
     assertEquals(messages - 1, reader.bodies().size());
     streams(0, OTHER).send(message("new"));
     assertTrue(reader.response().hasBatch());
     reader.cancel();
-    cluster.runUntil(() -> serving().stats().openReaders() == 0);
+    cluster.runUntil(() -> serving().stats().openReaders.sum() == 0);
     cluster.runUntil(() -> cluster.context(0).memory().share(MemoryUse.READS).usedBytes() == 0);
   }
 
@@ -277,15 +277,15 @@ class BrokerGroupsTest {
     consumer.opened();
     consumer.credit(messages);
 
-    cluster.runUntil(() -> serving().stats().deliveredMessages() > 0);
-    assertStopsBelow(messages / 2, () -> serving().stats().deliveredMessages());
+    cluster.runUntil(() -> serving().stats().deliveredMessages.sum() > 0);
+    assertStopsBelow(messages / 2, () -> serving().stats().deliveredMessages.sum());
     consumer.take(Integer.MAX_VALUE);
     for (var delivery : consumer.deliveries(messages)) {
       consumer.ack(delivery);
     }
-    cluster.runUntil(() -> serving().stats().settledMessages() == messages);
+    cluster.runUntil(() -> serving().stats().settledMessages.sum() == messages);
     consumer.close();
-    cluster.runUntil(() -> serving().stats().openConsumers() == 0);
+    cluster.runUntil(() -> serving().stats().openConsumers.sum() == 0);
   }
 
   /** No event says that a stream is blocked, so this waits until the count stays the same. */
@@ -347,7 +347,7 @@ class BrokerGroupsTest {
             .futureStreams(2)
             .withInterceptors(BrokerGroupHeader.naming(OTHER))
             .send(message("waits"));
-    cluster.runUntil(() -> third.stats().holds() > 0);
+    cluster.runUntil(() -> third.stats().holds.sum() > 0);
 
     for (int node = 0; node < 3; node++) {
       cluster.streams(node).send(message("busy" + node));

@@ -136,7 +136,7 @@ class SpreadTopicsTest {
     var moving = new Spread(0, GROUPS, List.of(0, 1), List.of(-1), 0);
     Topic before = place("moving", TopicType.NORMAL, moving, 0);
     var sent = ofFirstGroup(cluster.futureStreams(0)).send(request("moving", message(0)));
-    cluster.runUntil(() -> cluster.stats(0).holds() == 1);
+    cluster.runUntil(() -> cluster.stats(0).holds.sum() == 1);
 
     var moved = new Spread(0, GROUPS, List.of(0, 1, 0), List.of(2), 0);
     place("moving", TopicType.NORMAL, moved, before.spread().get().version());

@@ -86,7 +86,7 @@ class UnaryTest {
     assertTrue(again.getDuplicate());
     assertEquals(first.getQueue(), again.getQueue());
     assertEquals(first.getOffset(), again.getOffset());
-    assertEquals(1, cluster.stats(1).forwards());
+    assertEquals(1, cluster.stats(1).forwards.sum());
   }
 
   @Test
@@ -116,7 +116,7 @@ class UnaryTest {
     cluster.createTopic("t", 1);
     cluster.group.elect(-1);
     var answer = cluster.futureStreams(2).send(send("m"));
-    cluster.runUntil(() -> cluster.stats(2).holds() == 1);
+    cluster.runUntil(() -> cluster.stats(2).holds.sum() == 1);
 
     cluster.group.elect(1);
 

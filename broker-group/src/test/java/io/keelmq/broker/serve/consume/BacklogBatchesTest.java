@@ -38,7 +38,7 @@ class BacklogBatchesTest {
             consumer("c" + i, "g", "t").setMaxBatchMessages(USUAL).setBacklogBatchMessages(wanted);
         takers.add(TestConsumer.open(cluster.asyncStreams(0), open, messages));
       }
-      cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == consumers);
+      cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == consumers);
 
       producer.publish(
           1, ApiCluster.run("t", 0, Collections.nCopies(messages, Message.getDefaultInstance())));

@@ -80,7 +80,7 @@ class ConsumeBoundsTest {
     idle.opened();
     idle.credit(100_000);
     cluster.runUntil(
-        () -> cluster.stats(0).undeliveredBytes() >= DeliveryPlanner.MAX_UNSENT_BYTES / 2);
+        () -> cluster.stats(0).undeliveredBytes.sum() >= DeliveryPlanner.MAX_UNSENT_BYTES / 2);
 
     var reading = TestConsumer.open(connect(sockets), consumer("reading", "g", "t"), 10);
 
@@ -97,11 +97,11 @@ class ConsumeBoundsTest {
               reading.credit(TestConsumer.messages(delivery));
             }
           }
-          return cluster.stats(0).deliveredMessages() >= 200 && 200 - got.get() <= mostOfIdle;
+          return cluster.stats(0).deliveredMessages.sum() >= 200 && 200 - got.get() <= mostOfIdle;
         });
 
     assertTrue(
-        cluster.stats(0).undeliveredBytes()
+        cluster.stats(0).undeliveredBytes.sum()
             < 2 * DeliveryPlanner.MAX_UNSENT_BYTES + 2 * LeaseDeliveries.MAX_DELIVERY_BYTES);
   }
 
@@ -112,8 +112,8 @@ class ConsumeBoundsTest {
 
     var idle = new ArrayList<TestConsumer>();
     var connection = connect(sockets);
-    while (cluster.stats(0).undeliveredBytes() < deliveriesBytes) {
-      long before = cluster.stats(0).deliveredMessages();
+    while (cluster.stats(0).undeliveredBytes.sum() < deliveriesBytes) {
+      long before = cluster.stats(0).deliveredMessages.sum();
       var one = TestConsumer.start(connection, consumer("idle" + idle.size(), "g", "t"), 1);
       one.opened();
       one.credit(100_000);
@@ -121,8 +121,8 @@ class ConsumeBoundsTest {
       assertTrue(idle.size() < 400, "consumers " + idle.size());
       cluster.runUntil(
           () ->
-              cluster.stats(0).deliveredMessages() > before
-                  || cluster.stats(0).undeliveredBytes() >= deliveriesBytes);
+              cluster.stats(0).deliveredMessages.sum() > before
+                  || cluster.stats(0).undeliveredBytes.sum() >= deliveriesBytes);
     }
     var reading = TestConsumer.open(connect(sockets), consumer("reading", "g", "t"), 500);
 
@@ -150,22 +150,22 @@ class ConsumeBoundsTest {
       one.opened();
       one.credit(1);
     }
-    cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == consumers);
+    cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == consumers);
     // The delivery of a first message shows that the planner has finished with the new consumers.
     publish(run("t", 0, "first"));
-    cluster.runUntil(() -> cluster.stats(0).deliveredMessages() == 1);
-    long before = cluster.stats(0).plannerRuns();
+    cluster.runUntil(() -> cluster.stats(0).deliveredMessages.sum() == 1);
+    long before = cluster.stats(0).plannerRuns.sum();
     long proposed = cluster.group.applied();
 
     for (int i = 0; i < messages; i++) {
       publish(run("t", 0, "m" + i));
     }
 
-    cluster.runUntil(() -> cluster.stats(0).deliveredMessages() == 1 + messages);
+    cluster.runUntil(() -> cluster.stats(0).deliveredMessages.sum() == 1 + messages);
     cluster.runUntil(
         () -> all.stream().filter(one -> one.waitingEvents() > 0).count() == 1 + messages);
-    assertEquals(consumers - 1 - messages, cluster.stats(0).parkedConsumers());
-    long turns = cluster.stats(0).plannerRuns() - before;
+    assertEquals(consumers - 1 - messages, cluster.stats(0).parkedConsumers.sum());
+    long turns = cluster.stats(0).plannerRuns.sum() - before;
     assertTrue(turns <= 4L * messages, "turns " + turns);
     // At most one entry for each message and one for its grant; none for the waiting consumers.
     assertTrue(cluster.group.applied() - proposed <= 2L * messages);
@@ -179,9 +179,9 @@ class ConsumeBoundsTest {
     cluster.group.overload(true);
     long startNanos = cluster.context(0).now();
     consumer.credit(10);
-    cluster.runUntil(() -> cluster.stats(0).grants() >= 8);
+    cluster.runUntil(() -> cluster.stats(0).grants.sum() >= 8);
     // Retry pauses double from 10 ms to 640 ms: seven grants, then one for each longest pause.
-    long refused = cluster.stats(0).grants();
+    long refused = cluster.stats(0).grants.sum();
     long millis = Duration.ofNanos(cluster.context(0).now() - startNanos).toMillis();
     assertTrue(refused < 11 + millis / 640, refused + " grants in " + millis + " ms");
 

@@ -103,7 +103,7 @@ class ConsumeInputTest {
         assertTrue(!refused.getMessage().isEmpty());
       }
     }
-    assertEquals(0, cluster.stats(0).openConsumers());
+    assertEquals(0, cluster.stats(0).openConsumers.sum());
   }
 
   /** A broker that does not know the field sees only the tags. */

@@ -131,7 +131,7 @@ class ConsumeOrderTest {
     assertEquals(List.of("wanted"), bodies(consumer.delivery()));
     assertEquals(50_001, cursor().nextOffset());
     assertEquals(1, cursor().batches());
-    assertTrue(cluster.stats(0).grants() < 20, "grants " + cluster.stats(0).grants());
+    assertTrue(cluster.stats(0).grants.sum() < 20, "grants " + cluster.stats(0).grants.sum());
   }
 
   @Test
@@ -202,7 +202,7 @@ class ConsumeOrderTest {
     assertEquals(List.of("other"), bodies(other));
     assertEquals(20_000, cursor().blocked());
     // The planner reads each message once and covers many of them with one grant.
-    assertTrue(cluster.stats(0).grants() < 60, "grants " + cluster.stats(0).grants());
+    assertTrue(cluster.stats(0).grants.sum() < 60, "grants " + cluster.stats(0).grants.sum());
     consumer.ack(other);
     consumer.receipt();
     publish(run("t", 0, List.of(message("other2", "", "free"))));

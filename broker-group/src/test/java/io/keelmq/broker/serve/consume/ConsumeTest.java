@@ -272,14 +272,14 @@ class ConsumeTest {
     var other = open(2, "c2", 10);
 
     broken.cancel();
-    cluster.runUntil(() -> cluster.stats(0).openConsumers() == 1);
+    cluster.runUntil(() -> cluster.stats(0).openConsumers.sum() == 1);
     assertEquals(3, cursor(0).leased());
     cluster.advance(Duration.ofSeconds(1));
 
     Delivery again = other.delivery();
     assertEquals(List.of("m0", "m1", "m2"), bodies(again));
     assertEquals(2, again.getAttempt());
-    assertEquals(1, cluster.stats(0).cutConsumers());
+    assertEquals(1, cluster.stats(0).cutConsumers.sum());
   }
 
   @Test
@@ -292,7 +292,7 @@ class ConsumeTest {
     Delivery forgotten = consumer.delivery();
     var lost = held.getLease().toBuilder().setOrdinal(77).build();
     consumer.cancel();
-    cluster.runUntil(() -> cluster.stats(0).openConsumers() == 0);
+    cluster.runUntil(() -> cluster.stats(0).openConsumers.sum() == 0);
 
     var reopened =
         TestConsumer.start(
@@ -310,7 +310,7 @@ class ConsumeTest {
     reopened.ack(again);
     assertEquals(2, reopened.receipt().getResults(0).getMessages());
     assertEquals(2, reopened.receipt().getResults(0).getMessages());
-    assertEquals(0, cluster.stats(0).cutConsumers());
+    assertEquals(0, cluster.stats(0).cutConsumers.sum());
   }
 
   @Test
@@ -319,9 +319,9 @@ class ConsumeTest {
     var consumer = open(1, "c1", 10);
     Delivery delivery = consumer.delivery();
     open(2, "c2", 10);
-    cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 2);
+    cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == 2);
     consumer.cancel();
-    cluster.runUntil(() -> cluster.stats(0).openConsumers() == 1);
+    cluster.runUntil(() -> cluster.stats(0).openConsumers.sum() == 1);
 
     var reopened = open(1, "c1", 10);
 
@@ -356,7 +356,7 @@ class ConsumeTest {
     var consumer = open(1, "c", 10);
     Delivery delivery = consumer.delivery();
     consumer.cancel();
-    cluster.runUntil(() -> cluster.stats(0).openConsumers() == 0);
+    cluster.runUntil(() -> cluster.stats(0).openConsumers.sum() == 0);
     var withoutCredit = open(2, "c", 0);
 
     var newer = open(1, "c", 10);
@@ -422,7 +422,7 @@ class ConsumeTest {
       long renewals = i;
       cluster.group.passTime(5_000);
       cluster.advance(Duration.ofSeconds(5));
-      cluster.runUntil(() -> cluster.stats(0).renewals() >= renewals);
+      cluster.runUntil(() -> cluster.stats(0).renewals.sum() >= renewals);
       cluster.group.apply(new Command.AdvanceTime());
     }
 

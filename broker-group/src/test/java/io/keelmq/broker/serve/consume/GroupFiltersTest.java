@@ -247,7 +247,7 @@ class GroupFiltersTest {
     passUntil(() -> filters().stream().anyMatch(filter -> filter.leftMillis() != 0));
     a.close();
     a.completed();
-    cluster.runUntil(() -> cluster.stats(0).planners() == 0);
+    cluster.runUntil(() -> cluster.stats(0).planners.sum() == 0);
     publish("b", "a");
     pass(10 * KEEP_MILLIS);
 

@@ -137,11 +137,11 @@ class HeldTest {
     String id = half("m1");
     cluster.group.pauseApply(true);
     var answer = cluster.futureStreams(1).endTransaction(end(id, true));
-    cluster.runUntil(() -> cluster.stats(1).forwards() > 1);
+    cluster.runUntil(() -> cluster.stats(1).forwards.sum() > 1);
 
     cluster.group.elect(-1);
     cluster.group.pauseApply(false);
-    cluster.runUntil(() -> cluster.stats(1).holds() > 0);
+    cluster.runUntil(() -> cluster.stats(1).holds.sum() > 0);
     cluster.group.elect(1);
 
     assertEquals(0, cluster.await(answer).getOffset());
@@ -227,7 +227,7 @@ class HeldTest {
     assertEquals(Code.OK, asked.receipt().getCode());
     advance(Limits.CHECK_INTERVAL_MILLIS);
     assertEquals(2, asked.check().getCheck());
-    assertEquals(2, cluster.stats(2).checksAsked());
+    assertEquals(2, cluster.stats(2).checksAsked.sum());
 
     cluster.streams(0).endTransaction(end(id, true));
     advance(Limits.CHECK_INTERVAL_MILLIS);
@@ -249,8 +249,8 @@ class HeldTest {
     advance(Limits.FIRST_CHECK_MILLIS);
 
     assertEquals(1, next.check().getCheck());
-    assertEquals(1, cluster.stats(0).checksAsked());
-    assertEquals(0, cluster.stats(0).checksDropped());
+    assertEquals(1, cluster.stats(0).checksAsked.sum());
+    assertEquals(0, cluster.stats(0).checksDropped.sum());
   }
 
   @Test

@@ -66,7 +66,7 @@ class PublishTest {
     var receipt = after.receipt();
     assertEquals(Code.OK, receipt.getCode());
     assertTrue(receipt.getDuplicate());
-    assertEquals(1, cluster.stats(1).forwards());
+    assertEquals(1, cluster.stats(1).forwards.sum());
   }
 
   @Test
@@ -145,7 +145,7 @@ class PublishTest {
     producer.opened();
     cluster.group.elect(-1);
     producer.publish(1, run("t", 0, "a"));
-    cluster.runUntil(() -> cluster.stats(1).holds() == 1);
+    cluster.runUntil(() -> cluster.stats(1).holds.sum() == 1);
 
     cluster.group.elect(2);
 
@@ -208,7 +208,7 @@ class PublishTest {
       producer.publish(sequence, run("t", 0, "x".repeat(1_000)));
     }
 
-    cluster.runUntil(() -> cluster.stats(0).inFlightBytes() >= 64 * 1_000);
+    cluster.runUntil(() -> cluster.stats(0).inFlightBytes.sum() >= 64 * 1_000);
     // No condition can show that no more batches will arrive, so the assertion at the end checks
     // the highest number queued.
     cluster.group.pauseApply(false);
@@ -228,8 +228,8 @@ class PublishTest {
     cluster.stop(0);
 
     assertEquals(Code.SHUTTING_DOWN, producer.error().getCode());
-    assertEquals(0, cluster.stats(0).openProducers());
-    assertEquals(0, cluster.stats(0).inFlightBytes());
+    assertEquals(0, cluster.stats(0).openProducers.sum());
+    assertEquals(0, cluster.stats(0).inFlightBytes.sum());
   }
 
   @Test

@@ -103,12 +103,12 @@ class TransactionChecksTest {
     var check = due(half(1));
 
     report(check);
-    assertEquals(1, stats.checksDropped());
+    assertEquals(1, stats.checksDropped.sum());
 
     slow.ready = true;
     group.hideEntries(true);
     report(check);
-    assertEquals(2, stats.checksDropped());
+    assertEquals(2, stats.checksDropped.sum());
     assertEquals(0, slow.asked.size());
   }
 
@@ -131,7 +131,7 @@ class TransactionChecksTest {
 
     report(second);
     assertEquals(2, producer.asked.get(0).getCheck());
-    assertEquals(0, stats.checksDropped());
+    assertEquals(0, stats.checksDropped.sum());
   }
 
   @Test
@@ -146,8 +146,8 @@ class TransactionChecksTest {
 
     assertEquals(2, producer.asked.size());
     assertEquals(List.of(new Command.HeardCheck(topicId, half, 2)), heard);
-    assertEquals(1, stats.checksAsked());
-    assertEquals(1, stats.checksDropped());
+    assertEquals(1, stats.checksAsked.sum());
+    assertEquals(1, stats.checksDropped.sum());
   }
 
   @Test
@@ -160,7 +160,7 @@ class TransactionChecksTest {
     }
 
     assertEquals(TransactionChecks.MAX_WAITING, tasks.size());
-    assertEquals(5, stats.checksDropped());
+    assertEquals(5, stats.checksDropped.sum());
     runTasks();
     checks.applied(List.of(check));
     assertEquals(1, tasks.size());
@@ -175,7 +175,7 @@ class TransactionChecksTest {
     checks.applied(List.of(due(half(1))));
 
     assertEquals(0, tasks.size());
-    assertEquals(0, stats.checksDropped());
+    assertEquals(0, stats.checksDropped.sum());
   }
 
   /** Advances time to the next check of a half message and returns that check. */

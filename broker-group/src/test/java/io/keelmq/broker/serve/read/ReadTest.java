@@ -127,7 +127,7 @@ class ReadTest {
     publish(run("t", 0, "a"));
     var reader = open(1, ReadRequest.newBuilder().setTopic("t").setFollow(true));
     assertEquals(List.of("a"), reader.bodies());
-    cluster.runUntil(() -> cluster.stats(1).parkedReaders() == 1);
+    cluster.runUntil(() -> cluster.stats(1).parkedReaders.sum() == 1);
 
     publish(run("t", 1, "b"));
     assertEquals(List.of("b"), reader.bodies());
@@ -135,8 +135,8 @@ class ReadTest {
     assertEquals(List.of("c", "d"), reader.bodies());
 
     reader.cancel();
-    cluster.runUntil(() -> cluster.stats(1).openReaders() == 0);
-    assertEquals(0, cluster.stats(1).parkedReaders());
+    cluster.runUntil(() -> cluster.stats(1).openReaders.sum() == 0);
+    assertEquals(0, cluster.stats(1).parkedReaders.sum());
   }
 
   @Test
@@ -231,7 +231,7 @@ class ReadTest {
       // Meanwhile, another reader receives everything.
       assertEquals(
           24, TestReader.open(sockets.asyncStreams(0), read(0, offset(0)).build()).bodies().size());
-      long read = sockets.stats(0).readBytes();
+      long read = sockets.stats(0).readBytes.sum();
       assertTrue(read < 30L * bodyBytes, "read " + read);
       slow.take(100);
       assertEquals(23, slow.bodies().size());
@@ -288,7 +288,7 @@ class ReadTest {
     for (TestReader reader : readers) {
       assertEquals(List.of(), reader.bodies());
     }
-    cluster.runUntil(() -> cluster.stats(1).parkedReaders() == count);
+    cluster.runUntil(() -> cluster.stats(1).parkedReaders.sum() == count);
 
     publish(run("t", 0, "all"));
 

@@ -59,17 +59,17 @@ class CancelledPollTest {
     sdk.asyncCalls().telemetry(new Discarded<>());
     sdk.send("t", "received");
     pollSlowly();
-    cluster.runUntil(() -> cluster.stats(0).deliveredMessages() == 1);
-    cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 0);
+    cluster.runUntil(() -> cluster.stats(0).deliveredMessages.sum() == 1);
+    cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == 0);
 
     try (Context.CancellableContext call = Context.current().withCancellation()) {
       call.run(this::pollSlowly);
-      cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 1);
+      cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == 1);
       holdsWrites = true;
     }
     sdk.send("t", "dropped");
 
-    cluster.runUntil(() -> cluster.stats(0).disownedLeases() > 0);
+    cluster.runUntil(() -> cluster.stats(0).disownedLeases.sum() > 0);
     cluster.group.passTime(PolledLeases.DOUBTFUL_MILLIS + 1);
     cluster.group.apply(new Command.AdvanceTime());
     assertEquals(List.of("dropped"), sdk.receive(renewed()).ids());

@@ -109,7 +109,7 @@ class PolledLeasesTest {
 
   /** Waits until the other replicas have reported which leases reached their clients. */
   private void awaitReached(int leader, int leases) {
-    cluster.runUntil(() -> cluster.stats(leader).reachedLeases() == leases);
+    cluster.runUntil(() -> cluster.stats(leader).reachedLeases.sum() == leases);
   }
 
   private void electAndAwaitReached(int leader, int leases) {
@@ -120,7 +120,7 @@ class PolledLeasesTest {
   private void skipUntilDisowned(int leader, long before, long millis) {
     skip(millis);
     cluster.runUntil(() -> newestDeadline() < before);
-    cluster.runUntil(() -> cluster.stats(leader).disownedLeases() == 1);
+    cluster.runUntil(() -> cluster.stats(leader).disownedLeases.sum() == 1);
   }
 
   /**
@@ -192,7 +192,7 @@ class PolledLeasesTest {
       passTime(PolledLeases.CHECK_EVERY_MILLIS);
     }
 
-    assertEquals(0, cluster.stats(0).disownedLeases());
+    assertEquals(0, cluster.stats(0).disownedLeases.sum());
     assertEquals(Code.MESSAGE_NOT_FOUND, findsNothing(1).code());
   }
 
@@ -270,7 +270,7 @@ class PolledLeasesTest {
 
     skipToTheNextCheck();
 
-    assertEquals(0, cluster.stats(0).disownedLeases());
+    assertEquals(0, cluster.stats(0).disownedLeases.sum());
   }
 
   @Test
@@ -282,7 +282,7 @@ class PolledLeasesTest {
     skipToTheNextCheck();
     passTime(PolledLeases.CHECK_EVERY_MILLIS);
 
-    assertEquals(0, cluster.stats(1).disownedLeases());
+    assertEquals(0, cluster.stats(1).disownedLeases.sum());
     assertEquals(Code.MESSAGE_NOT_FOUND, findsNothing(1).code());
   }
 
@@ -294,7 +294,7 @@ class PolledLeasesTest {
     electAndAwaitReached(1, 1);
     skipToTheNextCheck();
 
-    assertEquals(0, cluster.stats(1).disownedLeases());
+    assertEquals(0, cluster.stats(1).disownedLeases.sum());
   }
 
   @Test
@@ -303,14 +303,14 @@ class PolledLeasesTest {
     awaitReached(0, 1);
 
     cluster.group.lead(-1);
-    cluster.runUntil(() -> cluster.stats(0).planners() == 0);
+    cluster.runUntil(() -> cluster.stats(0).planners.sum() == 0);
     cluster.group.lead(0);
     for (int i = 0; i < 2; i++) {
       skipToTheNextCheck();
       passTime(PolledLeases.CHECK_EVERY_MILLIS);
     }
 
-    assertEquals(0, cluster.stats(0).disownedLeases());
+    assertEquals(0, cluster.stats(0).disownedLeases.sum());
     assertEquals(Code.MESSAGE_NOT_FOUND, findsNothing(1).code());
   }
 
@@ -358,7 +358,7 @@ class PolledLeasesTest {
     assertEquals(List.of("m1"), again.ids());
     assertEquals(1, attempt(again));
     skipToTheNextCheck();
-    assertEquals(0, cluster.stats(1).disownedLeases());
+    assertEquals(0, cluster.stats(1).disownedLeases.sum());
     var acked = sdk(1).ack("g", "t", again.handle());
     assertEquals(Code.OK, acked.getEntries(0).getStatus().getCode());
   }

@@ -57,7 +57,7 @@ class PushCostsTest {
     var poll = sdk.poll(push());
     cluster.runUntil(() -> cluster.group.queued() == 2);
 
-    assertEquals(0, cluster.stats(0).parkedConsumers());
+    assertEquals(0, cluster.stats(0).parkedConsumers.sum());
     cluster.group.pauseApply(false);
     assertEquals(List.of("m3"), cluster.await(poll).ids());
     assertEquals(List.of("m4"), sdk.receive(push()).ids());
@@ -66,16 +66,16 @@ class PushCostsTest {
   @Test
   void aPollBeginsWithOneTaskAndSearchesNoQueueThatIsConsumed() {
     int tasks = cluster.process(0).poolTasks();
-    long plans = cluster.stats(0).plannerRuns();
+    long plans = cluster.stats(0).plannerRuns.sum();
     int readPoints = cluster.group.readPoints();
 
     var poll = sdk.poll(push());
-    cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 1);
+    cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == 1);
 
     assertEquals(1, cluster.process(0).poolTasks() - tasks);
     sdk.send(message());
     assertEquals(List.of("m3"), cluster.await(poll).ids());
-    assertEquals(1, cluster.stats(0).plannerRuns() - plans);
+    assertEquals(1, cluster.stats(0).plannerRuns.sum() - plans);
     assertEquals(readPoints, cluster.group.readPoints());
   }
 

@@ -139,7 +139,7 @@ class ReceiveTest {
     for (int node = 0; node < 2; node++) {
       TestSdk waiting = sdk(node);
       var poll = waiting.poll(TestSdk.receive("g", "t"));
-      cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 1);
+      cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == 1);
 
       sdk(2).send("t", "late" + node);
 
@@ -218,11 +218,11 @@ class ReceiveTest {
     sdk(0).receive(TestSdk.receive("g", "t").setBatchSize(0));
     TestSdk waiting = sdk(2);
     var poll = waiting.poll(TestSdk.receive("g", "t"));
-    cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 1);
+    cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == 1);
 
     cluster.group.elect(-1);
     cluster.group.elect(1);
-    cluster.runUntil(() -> cluster.stats(1).parkedConsumers() == 1);
+    cluster.runUntil(() -> cluster.stats(1).parkedConsumers.sum() == 1);
     sdk(0).send("t", "m1");
 
     assertEquals(List.of("m1"), cluster.await(poll).ids());
@@ -247,9 +247,9 @@ class ReceiveTest {
       TestSdk leaving = sdk(node);
       context.run(
           () -> leaving.asyncCalls().receiveMessage(kept("g", "t").build(), new Discarded<>()));
-      cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 1);
+      cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == 1);
       context.cancel(null);
-      cluster.runUntil(() -> cluster.stats(0).parkedConsumers() == 0);
+      cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == 0);
 
       sdk(0).send("t", "m" + node);
       TestSdk.Received received =
@@ -267,7 +267,7 @@ class ReceiveTest {
     sdk(1).send("t", "m1");
     TestSdk.Received received = sdk(1).receive(kept("g", "t"));
     assertEquals(List.of("m1"), received.ids());
-    cluster.runUntil(() -> cluster.stats(0).reachedLeases() == 1);
+    cluster.runUntil(() -> cluster.stats(0).reachedLeases.sum() == 1);
 
     for (int i = 0; i < 8; i++) {
       long before = deadline();

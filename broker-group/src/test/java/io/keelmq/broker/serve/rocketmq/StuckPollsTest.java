@@ -83,11 +83,11 @@ class StuckPollsTest {
 
     var ended = new CompletableFuture<Status>();
     var idle = pollIdly(ended);
-    cluster.runUntil(() -> cluster.stats(0).deliveredMessages() == 1);
-    while (cluster.stats(0).undeliveredBytes() < spaceBytes) {
-      long before = cluster.stats(0).deliveredMessages();
+    cluster.runUntil(() -> cluster.stats(0).deliveredMessages.sum() == 1);
+    while (cluster.stats(0).undeliveredBytes.sum() < spaceBytes) {
+      long before = cluster.stats(0).deliveredMessages.sum();
       pollIdly(new CompletableFuture<>());
-      cluster.runUntil(() -> cluster.stats(0).deliveredMessages() > before);
+      cluster.runUntil(() -> cluster.stats(0).deliveredMessages.sum() > before);
     }
 
     var received = sdk.poll(TestSdk.receive("g", "t").setBatchSize(1));
@@ -100,6 +100,6 @@ class StuckPollsTest {
     idle.request(MESSAGES);
     assertTrue(!ended.get(60, TimeUnit.SECONDS).isOk(), "the call is reset");
     assertTrue(cluster.stats(0).refused().get(Code.TOO_MANY_REQUESTS) > 0);
-    cluster.runUntil(() -> cluster.stats(0).undeliveredBytes() < spaceBytes);
+    cluster.runUntil(() -> cluster.stats(0).undeliveredBytes.sum() < spaceBytes);
   }
 }

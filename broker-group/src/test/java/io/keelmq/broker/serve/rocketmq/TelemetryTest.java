@@ -376,7 +376,7 @@ class TelemetryTest {
 
     assertEquals(List.of(6, 0, 0), streams.stream().map(each -> each.commands.size()).toList());
     cluster.runUntil(
-        () -> IntStream.range(0, 3).allMatch(node -> cluster.stats(node).checksAsked() == 2));
+        () -> IntStream.range(0, 3).allMatch(node -> cluster.stats(node).checksAsked.sum() == 2));
   }
 
   @Test

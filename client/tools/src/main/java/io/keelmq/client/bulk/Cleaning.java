@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  */
 public final class Cleaning implements BulkWork {
 
-  /** Of the offsets before {@code nextOffset}, those that are not counted were gone before. */
+  /** An offset before {@code nextOffset} that is neither done nor failed was already deleted. */
   private record Step(long nextOffset, long done, long failed, Optional<BulkRun.Failure> failure) {}
 
   private interface Steps {

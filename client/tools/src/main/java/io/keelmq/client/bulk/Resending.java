@@ -35,11 +35,6 @@ public record Resending(
 
   private static final int PAGE = 256;
 
-  /** The copies of clients need {@code to}. */
-  public Resending(String group, Optional<String> to, Sender sender) {
-    this(group, to, sender, List::of);
-  }
-
   /** Sends with a client, which it asks at most once for the topics of the group. */
   public static Resending with(Supplier<Admin> admin, String group, Optional<String> to) {
     var topics = new AtomicReference<List<String>>();

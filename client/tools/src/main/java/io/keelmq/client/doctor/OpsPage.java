@@ -69,7 +69,7 @@ public record OpsPage(List<String> lines, long askedMillis, long answeredMillis)
     return sum(FORCES).isPresent() && sum(FORCE_SECONDS).isPresent();
   }
 
-  /** Of the fullest disk, if there are several. */
+  /** The free bytes of the fullest disk, if there are several. */
   public OptionalDouble diskFreeBytes() {
     return lowest(DISK_FREE);
   }

@@ -5,8 +5,8 @@ import io.grpc.Channel;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HealthProbe;
+import io.keelmq.common.Observers;
 import io.keelmq.server.Scheduler;
 import java.util.concurrent.TimeUnit;
 
@@ -62,23 +62,14 @@ public final class Reachability {
     ClientCalls.asyncUnaryCall(
         replica.newCall(HealthProbe.METHOD, CallOptions.DEFAULT.withDeadline(deadline)),
         new byte[0],
-        new StreamObserver<>() {
-          @Override
-          public void onNext(byte[] response) {
-            // The connection reports each response.
-          }
-
-          @Override
-          public void onError(Throwable cause) {
-            failed(Status.fromThrowable(cause).getCode());
-            asking = false;
-          }
-
-          @Override
-          public void onCompleted() {
-            asking = false;
-          }
-        });
+        // The connection reports each response.
+        Observers.of(
+            response -> {},
+            cause -> {
+              failed(Status.fromThrowable(cause).getCode());
+              asking = false;
+            },
+            () -> asking = false));
   }
 
   private void failed(Status.Code code) {

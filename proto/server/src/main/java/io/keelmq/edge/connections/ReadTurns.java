@@ -24,7 +24,10 @@ import java.util.function.LongSupplier;
  */
 public final class ReadTurns {
 
-  /** Of busy connections, about. A round then takes milliseconds. */
+  /**
+   * About this many requests of busy connections are read in a round. A round then takes
+   * milliseconds.
+   */
   static final int REQUESTS_PER_ROUND = 256;
 
   /** Well below the 3 s after which RocketMQ's SDKs give a call up. */

@@ -5,6 +5,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
+import io.keelmq.common.Observers;
 import io.keelmq.v1.AccessList;
 import io.keelmq.v1.SecurityGrpc;
 import io.keelmq.v1.WatchAccessRequest;
@@ -81,24 +82,14 @@ public final class AccessWatch implements AutoCloseable {
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)
             .build();
-    var lists =
-        new StreamObserver<AccessList>() {
-          @Override
-          public void onNext(AccessList list) {
-            received.accept(list);
-          }
-
-          @Override
-          public void onError(Throwable failure) {
-            LOG.debug("no users from {}: {}", broker, failure.getMessage());
-            channel.shutdownNow();
-          }
-
-          @Override
-          public void onCompleted() {
-            channel.shutdownNow();
-          }
-        };
+    StreamObserver<AccessList> lists =
+        Observers.of(
+            received::accept,
+            failure -> {
+              LOG.debug("no users from {}: {}", broker, failure.getMessage());
+              channel.shutdownNow();
+            },
+            channel::shutdownNow);
     Context.ROOT.run(
         () ->
             SecurityGrpc.newStub(channel)

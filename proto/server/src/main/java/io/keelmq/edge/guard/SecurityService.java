@@ -3,6 +3,7 @@ package io.keelmq.edge.guard;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.access.Meter;
+import io.keelmq.common.Observers;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.server.Metrics;
 import io.keelmq.v1.AccessList;
@@ -88,13 +89,12 @@ public final class SecurityService extends SecurityGrpc.SecurityImplBase {
   }
 
   private <R> void answer(StreamObserver<R> caller, Query<R> query) {
-    ((ServerCallStreamObserver<R>) caller).setOnCancelHandler(() -> {});
+    Observers.calm(caller);
     try {
       thread.execute(
           () -> {
             try {
-              caller.onNext(query.run());
-              caller.onCompleted();
+              Observers.respond(caller, query.run());
             } catch (IOException e) {
               caller.onError(
                   StatusDetails.toException(Code.INTERNAL, "a file cannot be read: " + e));

@@ -39,7 +39,7 @@ import java.util.function.Function;
 record VisibleBodies(
     Principal caller, Set<String> copies, Function<Resource, List<NameScope>> scopes) {
 
-  /** Of an empty body. MD5 is the digest that all SDKs write alike. */
+  /** The digest of an empty body. MD5 is the digest that all SDKs write alike. */
   private static final Digest EMPTY_DIGEST =
       Digest.newBuilder()
           .setType(DigestType.MD5)

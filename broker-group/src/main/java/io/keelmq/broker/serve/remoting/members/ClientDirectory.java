@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 
 /**
  * The Remoting clients of this broker and of the cluster. Thread-safe; no call blocks. Consumer
@@ -103,9 +102,6 @@ public interface ClientDirectory {
 
   /** Counts a connection as a producer of a group, as a heartbeat does. Cheap if it is one. */
   void addProducer(Connection connection, String producerGroup);
-
-  /** The listener gets each producer group that gains or loses a connection at this broker. */
-  void onProducersChanged(Consumer<String> listener);
 
   /** The members of a group in the cluster, sorted by client id, each id once. */
   CompletableFuture<List<Member>> consumers(String group);

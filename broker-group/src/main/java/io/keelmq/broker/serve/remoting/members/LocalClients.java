@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -57,8 +56,6 @@ final class LocalClients {
     void opened();
 
     void closed();
-
-    void producersChanged(String producerGroup);
   }
 
   private final LongSupplier nanos;
@@ -289,15 +286,11 @@ final class LocalClients {
     return List.copyOf(sessions);
   }
 
-  /** Changes a session under the lock, and then notifies the listener. */
-  private void change(Session session, Consumer<Session> change) {
-    Set<String> changed;
-    synchronized (this) {
-      Set<String> before = session.producerGroups();
-      change.accept(session);
-      changed = byProducerGroup.move(session, before, session.producerGroups());
-    }
-    changed.forEach(listener::producersChanged);
+  /** Changes a session, and keeps the index of producer groups up to date. */
+  private synchronized void change(Session session, Consumer<Session> change) {
+    Set<String> before = session.producerGroups();
+    change.accept(session);
+    byProducerGroup.move(session, before, session.producerGroups());
   }
 
   private void remove(Session session) {
@@ -341,22 +334,16 @@ final class LocalClients {
   private static final class Index {
     private final Map<String, Set<Session>> byName = new HashMap<>();
 
-    /** Returns the names that the session has gained or lost. */
-    Set<String> move(Session session, Collection<String> before, Collection<String> after) {
-      var changed = new HashSet<String>();
+    void move(Session session, Collection<String> before, Collection<String> after) {
       for (String name : before) {
         if (!after.contains(name)) {
-          changed.add(name);
           byName.computeIfPresent(
               name, (same, those) -> those.remove(session) && those.isEmpty() ? null : those);
         }
       }
       for (String name : after) {
-        if (byName.computeIfAbsent(name, first -> new LinkedHashSet<>()).add(session)) {
-          changed.add(name);
-        }
+        byName.computeIfAbsent(name, first -> new LinkedHashSet<>()).add(session);
       }
-      return changed;
     }
 
     List<Session> open(String name) {

@@ -43,7 +43,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 
 /**
  * Connects the parts of this package. They have one periodic task, which runs only while this
@@ -70,7 +69,6 @@ public final class RemotingMembers implements ClientDirectory {
   private final RecentCalls<String, Cohorts> recentCohorts;
   private final MissingTopics missing;
   private final List<LeaveListener> leaveListeners = new CopyOnWriteArrayList<>();
-  private final List<Consumer<String>> producerListeners = new CopyOnWriteArrayList<>();
   private final AtomicBoolean ticking = new AtomicBoolean();
   private volatile DifferenceListener differences =
       (group, members) -> CompletableFuture.completedFuture(null);
@@ -258,11 +256,6 @@ public final class RemotingMembers implements ClientDirectory {
   @Override
   public void addProducer(Connection connection, String producerGroup) {
     local.addProducer(connection, producerGroup);
-  }
-
-  @Override
-  public void onProducersChanged(Consumer<String> listener) {
-    producerListeners.add(listener);
   }
 
   @Override
@@ -462,11 +455,6 @@ public final class RemotingMembers implements ClientDirectory {
     @Override
     public void closed() {
       var unused = reporter.flush();
-    }
-
-    @Override
-    public void producersChanged(String producerGroup) {
-      producerListeners.forEach(listener -> listener.accept(producerGroup));
     }
 
     @Override

@@ -119,9 +119,7 @@ record PoppedGroup(
     if (invalid.isPresent()) {
       return refusing(invalid.get());
     }
-    return done ->
-        context.atReadPoint(
-            () -> work.run(done), why -> done.accept(new LeaderCall.Answer.NotDone<>(why)));
+    return context.atReadPoint(done -> work.run(done));
   }
 
   private static <R> LeaderCall.AtLeader<R> refusing(RpcError why) {

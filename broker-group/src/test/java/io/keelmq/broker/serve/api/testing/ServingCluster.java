@@ -213,13 +213,13 @@ public abstract class ServingCluster implements AutoCloseable {
     return "n%d: producers=%d consumers=%d readers=%d holds=%d forwards=%d delivered=%d undeliveredBytes=%d"
         .formatted(
             node,
-            its.openProducers(),
-            its.openConsumers(),
-            its.openReaders(),
-            its.holds(),
-            its.forwards(),
-            its.deliveredMessages(),
-            its.undeliveredBytes());
+            its.openProducers.sum(),
+            its.openConsumers.sum(),
+            its.openReaders.sum(),
+            its.holds.sum(),
+            its.forwards.sum(),
+            its.deliveredMessages.sum(),
+            its.undeliveredBytes.sum());
   }
 
   @Override

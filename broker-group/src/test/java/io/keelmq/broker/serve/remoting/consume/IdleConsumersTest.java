@@ -120,13 +120,13 @@ class IdleConsumersTest {
 
   @Test
   void aReconnectCostsNoCallToTheLeader() {
-    long forwards = cluster.stats(FOLLOWER).forwards();
+    long forwards = cluster.stats(FOLLOWER).forwards.sum();
     int readPoints = cluster.group.readPoints();
 
     connect();
     assertAll(ResponseCode.NOTHING_NEW, pull());
 
-    assertEquals(forwards, cluster.stats(FOLLOWER).forwards());
+    assertEquals(forwards, cluster.stats(FOLLOWER).forwards.sum());
     assertEquals(readPoints + 2, cluster.group.readPoints(), "the arrival and the end");
   }
 
@@ -190,16 +190,16 @@ class IdleConsumersTest {
 
   @Test
   void watchesEndWhenTheClientStopsPullingOrLeaves() {
-    assertEquals(QUEUES, cluster.stats(FOLLOWER).parkedReaders());
+    assertEquals(QUEUES, cluster.stats(FOLLOWER).parkedReaders.sum());
     cluster.advance(Duration.ofSeconds(31));
-    assertEquals(0, cluster.stats(FOLLOWER).parkedReaders());
+    assertEquals(0, cluster.stats(FOLLOWER).parkedReaders.sum());
 
     pull();
     assertFalse(waitingPull(0).isDone());
     socket.close();
     cluster.advance(Duration.ofSeconds(1));
 
-    assertEquals(0, cluster.stats(FOLLOWER).parkedReaders());
+    assertEquals(0, cluster.stats(FOLLOWER).parkedReaders.sum());
     assertEquals(0, cluster.context(FOLLOWER).port().clientLimits().pulls.used());
   }
 

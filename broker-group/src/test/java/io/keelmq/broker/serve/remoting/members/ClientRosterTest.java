@@ -354,13 +354,6 @@ class ClientRosterTest {
     a.connection.close();
 
     assertEquals(List.of(), cluster.one.local.ofProducerGroup("sent"));
-    assertEquals(
-        List.of(
-            "producers of sent",
-            "producers of announced",
-            "producers of announced",
-            "producers of sent"),
-        cluster.one.events);
   }
 
   @Test

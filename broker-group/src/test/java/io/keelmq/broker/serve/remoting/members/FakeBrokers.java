@@ -108,11 +108,6 @@ final class FakeBrokers {
       reporter.report();
     }
 
-    @Override
-    public void producersChanged(String producerGroup) {
-      events.add("producers of " + producerGroup);
-    }
-
     /** Connects a push consumer of all messages of some topics. */
     Peer join(String clientId, String... topics) {
       var peer = new Peer(this, clientId, "127.0.0.1");

@@ -308,7 +308,7 @@ class RemotingPopsTest {
 
     send("a");
 
-    assertEquals(0, brokers.stats(0).deliveredMessages());
+    assertEquals(0, brokers.stats(0).deliveredMessages.sum());
     assertEquals(List.of("a 0"), shown(new Popper(2).pop()));
   }
 
@@ -338,7 +338,7 @@ class RemotingPopsTest {
     brokers.context(1).port().deliveries().add(1L << 40);
 
     assertEquals(215, new Popper(1).ask().code());
-    assertEquals(0, brokers.stats(0).deliveredMessages());
+    assertEquals(0, brokers.stats(0).deliveredMessages.sum());
   }
 
   @ParameterizedTest
