@@ -45,7 +45,6 @@ public final class EarliestStart {
   private final Collection<String> readers;
   private final Map<String, Long> startsMillis = new TreeMap<>();
 
-  /** Without the broker groups that have reported no log time. */
   private final Map<String, ClockOffset> offsets = new TreeMap<>();
 
   /**
@@ -132,9 +131,7 @@ public final class EarliestStart {
 
   private void add(String brokerGroup, Report report) {
     known.addAll(report.answer().getBrokerGroupsList());
-    if (report.answer().getLogTimeMillis() > 0) {
-      offsets.put(brokerGroup, report.offset());
-    }
+    offsets.put(brokerGroup, report.offset());
     report.answer().getSubscriptionsList().stream()
         .mapToLong(TopicSubscription::getStartMillis)
         .filter(reported -> reported > 0)
@@ -149,7 +146,7 @@ public final class EarliestStart {
   private long startForReaders(String source) {
     long millis = startsMillis.get(source);
     return readers.stream()
-        .filter(reader -> offsets.containsKey(source) && offsets.containsKey(reader))
+        .filter(offsets::containsKey)
         .mapToLong(reader -> offsets.get(source).translate(millis, offsets.get(reader)))
         .min()
         .orElse(millis);

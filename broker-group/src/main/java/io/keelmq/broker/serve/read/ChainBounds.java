@@ -62,7 +62,7 @@ public final class ChainBounds {
               ClockOffset offset =
                   ClockOffset.of(askedMillis, found.getLogTimeMillis(), clock.millis());
               long millis = ClockOffset.NONE.translate(request.getTimeMillis(), offset);
-              return found.getLogTimeMillis() > 0 && millis < request.getTimeMillis()
+              return millis < request.getTimeMillis()
                   ? ask(home, request.toBuilder().setTimeMillis(millis).build())
                   : CompletableFuture.completedFuture(found);
             });
