@@ -27,7 +27,7 @@ public final class KafkaAdapter implements Adapter {
     this.setup = setup;
     Map<String, Object> settings =
         settings(
-            setup.isBulk()
+            setup.load().isBulk()
                 ? Map.of("linger.ms", 10, "batch.size", 128 << 10, "buffer.memory", 64L << 20)
                 : Map.of("linger.ms", 0));
     settings.put("acks", "all");

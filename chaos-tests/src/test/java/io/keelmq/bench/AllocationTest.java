@@ -10,7 +10,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.keelmq.bench.load.Fill;
+import io.keelmq.bench.load.Sends;
 import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.ReadMessage;
@@ -130,7 +130,7 @@ class AllocationTest {
   }
 
   private void send(String topic) {
-    new Fill(topic, BODY, MESSAGES, DEADLINE).send(client, MESSAGES);
+    new Sends(topic, BODY, MESSAGES).fill(client, MESSAGES);
   }
 
   private void sendSingleMessages(int round) {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Iterables;
-import io.keelmq.bench.load.Fill;
+import io.keelmq.bench.load.Sends;
 import io.keelmq.client.cli.bench.LoadRun;
 import io.keelmq.embedded.KeelExtension;
 import io.keelmq.local.ClusterFailure;
@@ -24,14 +24,14 @@ class LoadRunTest {
 
   @Test
   void aFillStoresEveryMessageOrFails() {
-    new Fill("load", new byte[1], 4, DEADLINE).send(KEEL.client(), 20);
+    new Sends("load", new byte[1], 4).fill(KEEL.client(), 20);
 
     try (var reader = KEEL.client().reader("load").open()) {
       assertEquals(20, Iterables.size(reader));
     }
     assertThrows(
         ClusterFailure.class,
-        () -> new Fill("load", new byte[5 << 20], 4, DEADLINE).send(KEEL.client(), 20));
+        () -> new Sends("load", new byte[5 << 20], 4).fill(KEEL.client(), 20));
   }
 
   @Test

@@ -85,6 +85,6 @@ class ReportTest {
   private void assertRow(String cells) throws IOException {
     String table = Files.readString(folder.resolve("table.txt"));
     assertTrue(
-        table.replaceAll(" +", " ").contains("LARGE messages_per_second " + cells + "\n"), table);
+        table.replaceAll(" +", " ").contains("large messages_per_second " + cells + "\n"), table);
   }
 }

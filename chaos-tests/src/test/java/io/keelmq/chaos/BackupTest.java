@@ -3,7 +3,6 @@ package io.keelmq.chaos;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.bench.load.ClusterBench;
 import io.keelmq.chaos.checks.Event;
 import io.keelmq.chaos.checks.Verdict;
 import io.keelmq.chaos.faults.Faults;
@@ -26,6 +25,7 @@ import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.Seed;
+import io.keelmq.local.Waiting;
 import io.keelmq.testing.Progress;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.ConsumerGroup;
@@ -129,7 +129,8 @@ class BackupTest {
     try (var history =
             History.create(cluster.dir().resolve("logs").resolve("history"), System::nanoTime);
         var client = KeelClient.connect(cluster.endpoints())) {
-      ClusterBench.awaitNewestLevel(cluster);
+      Waiting.require(
+          LocalCluster.START_DEADLINE, cluster::hasNewestLevel, "the feature level was not raised");
       fillLiteTopic(client.admin());
       client.admin().createTopic(LOAD, WORKLOAD.queues());
       consumeSome(client);

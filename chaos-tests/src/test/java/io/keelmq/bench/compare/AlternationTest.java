@@ -56,7 +56,7 @@ class AlternationTest {
   }
 
   private void run(int rounds, List<Measurement> a, List<Measurement> b) {
-    new Alternation<>(List.of(ComparedLoad.SINGLE), rounds, 1, 2, standings::add)
+    new Alternation(List.of(Workload.named("single")), rounds, 1, 2, standings::add)
         .run(
             List.of(
                 new Scripted("a", a.iterator(), events), new Scripted("b", b.iterator(), events)));
@@ -77,14 +77,14 @@ class AlternationTest {
   }
 
   private record Scripted(String name, Iterator<Measurement> results, List<String> events)
-      implements Alternation.Participant<ComparedLoad> {
+      implements Alternation.Participant {
     @Override
     public void resume() {
       events.add("+" + name);
     }
 
     @Override
-    public Measurement measure(ComparedLoad load, int seconds) {
+    public Measurement measure(Workload load, int seconds) {
       events.add(name);
       return results.next();
     }

@@ -21,12 +21,13 @@ class ContenderTest {
             List.of("-Xint"),
             Map.of("log.sync", "os"),
             Optional.empty(),
+            3,
             2,
             1,
             Optional.of(80),
             true),
         Contender.parse(
-            "keelmq-sdk,name=slow,jvm=-Da=b,jvm=-Xmx1g,client-jvm=-Xint,set=log.sync=os,sync-ms=2,round-trip-ms=1,standby-ms=80,stable=leader"));
+            "keelmq-sdk,name=slow,jvm=-Da=b,jvm=-Xmx1g,client-jvm=-Xint,set=log.sync=os,groups=3,sync-ms=2,round-trip-ms=1,standby-ms=80,stable=leader"));
   }
 
   @Test
@@ -39,6 +40,7 @@ class ContenderTest {
             "keelmq,sync-ms=x",
             "keelmq,name=../a",
             "keelmq,set=a",
+            "keelmq,groups=0",
             "keelmq,")) {
       assertThrows(ClusterFailure.class, () -> Contender.parse(text), text);
     }

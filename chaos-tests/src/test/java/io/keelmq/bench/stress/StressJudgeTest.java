@@ -4,9 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.bench.load.Scorecard;
+import io.keelmq.bench.load.Tally.Failures;
 import io.keelmq.bench.stress.BrokerMonitor.BrokerSample;
 import io.keelmq.bench.stress.BrokerMonitor.Sample;
-import io.keelmq.bench.stress.Tally.Failures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +43,7 @@ class StressJudgeTest {
   }
 
   private CaseResult result(String name, long bytes, Failures... failures) {
-    return new CaseResult(name, 20, 5, bytes, List.of(failures), probes, Map.of(), Map.of());
+    return new CaseResult(name, 20, 5, bytes, List.of(failures), probes);
   }
 
   private static void assertOne(List<String> problems, String part) {
@@ -101,9 +102,7 @@ class StressJudgeTest {
     var unclear = new Failures("OUTCOME_UNKNOWN", false, 1, "the leader changed");
     var definite = new Failures("ILLEGAL_TOPIC", false, 1, "no such name");
 
-    var shortRun =
-        new CaseResult(
-            "large", 3, 5, 1_000, List.of(unclear, definite), probes, Map.of(), Map.of());
+    var shortRun = new CaseResult("large", 3, 5, 1_000, List.of(unclear, definite), probes);
 
     assertOne(StressJudge.problems(shortRun), "ILLEGAL_TOPIC");
   }
@@ -155,10 +154,17 @@ class StressJudgeTest {
   void reportsTheVerdictAsTextAndJson() {
     watched(
         probe -> new BrokerSample(probe < 50 ? 11 : 0, probe < 50, probe), StressJudgeTest::sound);
-    var report = new StressReport(List.of(result()));
+    for (Scorecard.Format format : Scorecard.Format.values()) {
+      var lines = new ArrayList<String>();
+      var card = new Scorecard(format, lines::add);
+      card.beginRow("large");
 
-    assertFalse(report.held());
-    assertTrue(report.text().contains("large: broker n1 was lost"), report.text());
-    assertTrue(report.json().startsWith("{\"held\":false,"), report.json());
+      assertFalse(StressJudge.judge(result(), card));
+
+      assertFalse(card.allMet());
+      assertTrue(
+          lines.stream().anyMatch(line -> line.matches(".*large.*failed.*broker n1 was lost.*")),
+          lines::toString);
+    }
   }
 }

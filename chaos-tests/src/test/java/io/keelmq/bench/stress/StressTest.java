@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -40,7 +41,8 @@ class StressTest {
     // Leaves out the case with small messages, which only serves as a comparison, and the one that
     // runs all cases together, which needs the whole machine.
     run(
-        StressCase.labels().stream()
+        Stream.of(StressCase.values())
+            .map(StressCase::toString)
             .filter(each -> !each.equals("small") && !each.equals("all"))
             .toList());
   }

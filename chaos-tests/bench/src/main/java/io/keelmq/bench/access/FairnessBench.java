@@ -1,18 +1,18 @@
 package io.keelmq.bench.access;
 
-import io.keelmq.bench.load.ClusterBench;
-import io.keelmq.bench.load.Fill;
+import io.keelmq.bench.load.Sends;
+import io.keelmq.bench.load.Testbed;
 import io.keelmq.client.KeelClient;
-import io.keelmq.client.OutgoingMessage;
-import io.keelmq.client.Producer;
+import io.keelmq.client.cli.bench.LoadRun;
 import io.keelmq.common.Json;
-import io.keelmq.local.LocalCluster;
+import io.keelmq.local.Waiting;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
@@ -26,79 +26,80 @@ import picocli.CommandLine.Option;
     name = "fairness",
     showDefaultValues = true,
     description = "The p99 latency of a quiet client, alone and beside a greedy one, as JSON.")
-public final class FairnessBench extends ClusterBench {
+public final class FairnessBench implements Callable<Integer>, LoadRun.Outcomes {
 
-  private static final Duration DEADLINE = Duration.ofMinutes(5);
   private static final int WARM_UP_ROUNDS = 8;
-  private static final int SENDS_PER_RUN = 600;
-  private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final Duration TURN = Duration.ofSeconds(3);
   private static final int GREEDY_STEP = 20_000;
 
   @Option(names = "--rounds", description = "Each has two turns of 3 s.")
   int rounds = 10;
 
+  @Option(names = "--set", paramLabel = "KEY=VALUE", description = "A setting of the brokers.")
+  Map<String, String> settings = Map.of();
+
   private final Histogram alone = new ConcurrentHistogram(3);
   private final Histogram beside = new ConcurrentHistogram(3);
+
+  /**
+   * The latencies of each measured turn, by its start. A message belongs to the turn in which it
+   * was due.
+   */
+  private final NavigableMap<Long, Histogram> turns = new ConcurrentSkipListMap<>();
+
   private long greedyMessages;
   private long greedyNanos;
 
   @Override
-  protected Json measure(LocalCluster cluster, KeelClient quiet) {
-    try (var greedy = KeelClient.connect(cluster.endpoints());
-        Producer producer = quiet.producer().open()) {
-      List.of("quiet", "greedy").forEach(topic -> quiet.admin().createTopic(topic, 4));
-      for (int round = -WARM_UP_ROUNDS; round < rounds; round++) {
-        if (round == 0) {
-          alone.reset();
-          beside.reset();
-          greedyMessages = 0;
-          greedyNanos = 0;
+  public Integer call() {
+    try (var bed = Testbed.started(1, options -> options.withBrokerSettings(settings));
+        var greedy = KeelClient.connect(bed.cluster().endpoints())) {
+      List.of("quiet", "greedy").forEach(topic -> greedy.admin().createTopic(topic, 4));
+      var quiet = Sends.steady("quiet", 256, 200);
+      try (LoadRun run = quiet.start(bed.client(), this)) {
+        for (int round = -WARM_UP_ROUNDS; round < rounds; round++) {
+          round(greedy, round >= 0);
         }
-        sendSteadily(producer, alone);
-        flood(
-            greedy,
-            CompletableFuture.runAsync(
-                () -> sendSteadily(producer, beside), task -> new Thread(task).start()));
+        quiet.finish(run);
       }
     }
-    return new Json()
-        .put("alone_p50_ms", millis(alone, 50))
-        .put("alone_p99_ms", millis(alone, 99))
-        .put("beside_p50_ms", millis(beside, 50))
-        .put("beside_p99_ms", millis(beside, 99))
-        .put("p99_ratio", millis(beside, 99) / millis(alone, 99))
-        .put("greedy_messages_per_second", Math.round(greedyMessages * 1e9 / greedyNanos));
+    System.out.println(
+        new Json()
+            .put("alone_p50_ms", millis(alone, 50))
+            .put("alone_p99_ms", millis(alone, 99))
+            .put("beside_p50_ms", millis(beside, 50))
+            .put("beside_p99_ms", millis(beside, 99))
+            .put("p99_ratio", millis(beside, 99) / millis(alone, 99))
+            .put("greedy_messages_per_second", Math.round(greedyMessages * 1e9 / greedyNanos)));
+    return 0;
   }
 
-  private void flood(KeelClient greedy, CompletableFuture<Void> until) {
-    var fill = new Fill("greedy", new byte[1_024], GREEDY_STEP, DEADLINE);
-    while (!until.isDone()) {
-      greedyNanos += fill.send(greedy, GREEDY_STEP);
-      greedyMessages += GREEDY_STEP;
+  @Override
+  public void acknowledged(long dueNanos, long receiptNanos) {
+    Optional.ofNullable(turns.floorEntry(dueNanos))
+        .ifPresent(turn -> turn.getValue().recordValue(receiptNanos - dueNanos));
+  }
+
+  private void round(KeelClient greedy, boolean counts) {
+    if (counts) {
+      turns.put(System.nanoTime(), alone);
     }
-    until.join();
-  }
-
-  /** A latency counts from the moment at which the message was due. */
-  private static void sendSteadily(Producer producer, Histogram micros) {
-    long began = System.nanoTime();
-    var receipts = new ArrayList<CompletableFuture<?>>();
-    for (int i = 0; i < SENDS_PER_RUN; i++) {
-      long due = began + i * PERIOD_NANOS;
-      while (due - System.nanoTime() > 0) {
-        LockSupport.parkNanos(due - System.nanoTime());
+    Waiting.pause(TURN);
+    if (counts) {
+      turns.put(System.nanoTime(), beside);
+    }
+    var flood = new Sends("greedy", new byte[1_024], GREEDY_STEP);
+    for (long nanos = 0; nanos < TURN.toNanos(); ) {
+      long took = flood.fill(greedy, GREEDY_STEP);
+      nanos += took;
+      if (counts) {
+        greedyNanos += took;
+        greedyMessages += GREEDY_STEP;
       }
-      receipts.add(
-          producer
-              .send(OutgoingMessage.of("quiet", new byte[256]))
-              .thenRun(
-                  () ->
-                      micros.recordValue(TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - due))));
     }
-    receipts.forEach(CompletableFuture::join);
   }
 
-  private static double millis(Histogram micros, double percentile) {
-    return micros.getValueAtPercentile(percentile) / 1e3;
+  private static double millis(Histogram nanos, double percentile) {
+    return nanos.getValueAtPercentile(percentile) / 1e6;
   }
 }

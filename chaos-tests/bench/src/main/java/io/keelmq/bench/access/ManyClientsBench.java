@@ -4,15 +4,16 @@ import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.bench.load.Sends;
+import io.keelmq.bench.load.Tally;
+import io.keelmq.bench.load.Testbed;
 import io.keelmq.client.KeelClient;
-import io.keelmq.client.OutgoingMessage;
-import io.keelmq.client.Producer;
+import io.keelmq.client.cli.bench.LoadRun;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.Json;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
-import io.keelmq.local.ScratchCluster;
 import io.keelmq.tls.ClientTls;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ChangeAccessRequest;
@@ -25,14 +26,9 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -63,66 +59,50 @@ public final class ManyClientsBench implements Callable<Integer> {
   int rounds = 6;
 
   private final String readersSecret = Credentials.randomSecret();
-  private final LongAdder sent = new LongAdder();
-  private final LongAdder failed = new LongAdder();
-  private final AtomicReference<Producer> producer = new AtomicReference<>();
+  private final Tally tally = new Tally();
   private SecureSetup setup;
-  private LocalCluster cluster;
-  private KeelClient root;
-  private KeelClient sender;
+  private Testbed bed;
+
+  /** Ends the sender that runs. */
+  private Runnable endSender = () -> {};
 
   @Override
   public Integer call() throws IOException {
-    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     try (var files = SecureSetup.temporary();
-        var scratch =
-            ScratchCluster.create(options -> options.withBrokerSettings(files.settings()))) {
+        Testbed started = files.startTestbed(true)) {
       setup = files;
-      cluster = scratch.cluster();
-      SecureSetup.start(cluster, 1, DEADLINE, setup.variables());
-      try (KeelClient admin = setup.root(cluster)) {
-        root = admin;
-        String secret = Credentials.randomSecret();
-        SecureSetup.createTeam(cluster, root, READERS, readersSecret);
-        SecureSetup.createTeam(cluster, root, SENDERS, secret);
-        List.of(READERS, SENDERS).forEach(team -> root.admin().createTopic(team + "-t", 1));
-        sendWith(secret);
-        timer.scheduleAtFixedRate(this::send, 0, 10, TimeUnit.MILLISECONDS);
-        for (int round = 1; round <= rounds; round++) {
-          System.out.println(
-              round(round % 2 == 0).put("sends", sent.sum()).put("failed_sends", failed.sum()));
-        }
+      bed = started;
+      String secret = Credentials.randomSecret();
+      SecureSetup.createTeam(bed.cluster(), bed.client(), READERS, readersSecret);
+      SecureSetup.createTeam(bed.cluster(), bed.client(), SENDERS, secret);
+      List.of(READERS, SENDERS).forEach(team -> bed.client().admin().createTopic(team + "-t", 1));
+      sendWith(secret);
+      for (int round = 1; round <= rounds; round++) {
+        System.out.println(
+            round(round % 2 == 0)
+                .put("sends", tally.messages())
+                .put("failed_sends", tally.failedCalls()));
       }
-    } finally {
-      timer.shutdownNow();
-      Optional.ofNullable(sender).ifPresent(KeelClient::close);
+      endSender.run();
     }
-    return failed.sum() == 0 && sent.sum() > 0 ? 0 : 1;
-  }
-
-  private synchronized void send() {
-    producer
-        .get()
-        .send(OutgoingMessage.of(SENDERS + "-t", "m"))
-        .whenComplete((receipt, failure) -> (failure == null ? sent : failed).increment());
+    return tally.failedCalls() == 0 && tally.messages() > 0 ? 0 : 1;
   }
 
   /** As an application that is started again with another secret. */
   private void sendWith(String secret) {
-    KeelClient next = setup.client(cluster).user(SENDERS, secret).build();
-    Producer opened = next.producer().deliveryTimeout(DEADLINE).open();
-    Producer old;
-    synchronized (this) {
-      old = producer.getAndSet(opened);
-    }
-    if (old != null) {
-      old.flush(DEADLINE);
-      sender.close();
-    }
-    sender = next;
+    KeelClient client = setup.client(bed.cluster()).user(SENDERS, secret).build();
+    LoadRun run = Sends.steady(SENDERS + "-t", 1, 100).start(client, tally.sendsOf(1));
+    endSender.run();
+    endSender =
+        () -> {
+          run.drain(DEADLINE.toNanos());
+          client.close();
+        };
   }
 
   private Json round(boolean killsLeader) {
+    LocalCluster cluster = bed.cluster();
+    KeelClient root = bed.client();
     Node leader = cluster.leader();
     List<Node> brokers = killsLeader ? cluster.followers() : cluster.brokers();
     ChannelCredentials tls = ClientTls.of(setup.variables()::get).orElseThrow();
@@ -153,8 +133,7 @@ public final class ManyClientsBench implements Callable<Integer> {
       root.admin().changeAccess(ChangeAccessRequest.newBuilder().setDropOldSecret(SENDERS));
       root.admin().changeAccess(SecureSetup.rules(READERS, false, Action.SUB, "Topic:readers-t"));
       if (killsLeader) {
-        cluster.startNode(leader);
-        cluster.awaitReady(cluster.brokers(), DEADLINE);
+        bed.restart(leader);
       }
       SecureSetup.awaitChanges(cluster, root);
       return new Json()

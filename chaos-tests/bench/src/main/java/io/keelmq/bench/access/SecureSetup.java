@@ -1,6 +1,7 @@
 package io.keelmq.bench.access;
 
 import io.keelmq.access.Need;
+import io.keelmq.bench.load.Testbed;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutcomeUnknown;
@@ -25,6 +26,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.commons.io.file.PathUtils;
 
@@ -39,7 +41,7 @@ public record SecureSetup(Path folder, NewCertificate authority) implements Auto
   private static final List<String> HOSTS = List.of(Node.HOST);
 
   /** In a new temporary folder, which {@link #close} deletes. */
-  public static SecureSetup temporary() throws IOException {
+  static SecureSetup temporary() throws IOException {
     return in(Files.createTempDirectory("keelmq-secrets-"));
   }
 
@@ -128,20 +130,39 @@ public record SecureSetup(Path folder, NewCertificate authority) implements Auto
    */
   public static void start(
       LocalCluster cluster, int groups, Duration deadline, Map<String, String> variables) {
+    with(
+        variables,
+        () -> {
+          try (var client = KeelClient.connect(cluster.endpoints())) {
+            cluster.start(groups, deadline);
+            Waiting.require(
+                deadline,
+                () ->
+                    client
+                        .admin()
+                        .replicaStatus(cluster.leader().client().toString())
+                        .filter(status -> status.getFeatureLevel() >= Feature.ACCESS.level())
+                        .isPresent(),
+                "the feature level did not rise");
+          }
+          return cluster;
+        });
+  }
+
+  /** Starts a cluster whose client is {@link #ROOT}. */
+  Testbed startTestbed(boolean tls) {
+    Map<String, String> settings = settings();
+    settings.keySet().removeIf(key -> !tls && key.startsWith("tls."));
+    return with(
+        tls ? variables() : plainVariables(),
+        () -> Testbed.started(1, options -> options.withBrokerSettings(settings)));
+  }
+
+  private static <T> T with(Map<String, String> variables, Supplier<T> work) {
     variables.forEach(
         (variable, value) -> System.setProperty(Credentials.propertyFor(variable), value));
-    try (var client = KeelClient.connect(cluster.endpoints())) {
-      cluster.start(groups, deadline);
-      if (!Waiting.until(
-          deadline,
-          () ->
-              client
-                  .admin()
-                  .replicaStatus(cluster.leader().client().toString())
-                  .filter(status -> status.getFeatureLevel() >= Feature.ACCESS.level())
-                  .isPresent())) {
-        throw new ClusterFailure("the feature level did not rise");
-      }
+    try {
+      return work.get();
     } finally {
       variables
           .keySet()

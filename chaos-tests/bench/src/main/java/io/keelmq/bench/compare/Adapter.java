@@ -14,9 +14,8 @@ public interface Adapter {
 
   /**
    * @param endpoints separated by commas
-   * @param isBulk whether the producer may wait to fill its batches
    */
-  record Setup(String endpoints, String topic, int queues, boolean isBulk) {}
+  record Setup(String endpoints, String topic, int queues, Workload load) {}
 
   /**
    * Creates the topic on RocketMQ or Kafka. Fails while a replica is missing, and is then called

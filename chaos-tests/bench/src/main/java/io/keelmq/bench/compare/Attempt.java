@@ -11,14 +11,7 @@ public record Attempt(
     String contender, String load, int round, Measurement result, boolean counts) {
 
   String line() {
-    return "round "
-        + round
-        + "  "
-        + contender
-        + "  "
-        + load
-        + "  "
-        + result.text()
+    return String.join("  ", "round " + round, contender, load, result.text())
         + (counts ? "" : "  (is repeated)");
   }
 

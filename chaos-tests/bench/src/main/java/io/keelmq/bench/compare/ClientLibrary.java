@@ -25,7 +25,7 @@ enum ClientLibrary {
 
   final String adapter;
 
-  /** Of a topic. */
+  /** The queues of a topic in each broker group. */
   final int queues;
 
   /** The most asynchronous sends without a receipt. */

@@ -1,6 +1,6 @@
 package io.keelmq.bench.compare;
 
-import io.keelmq.local.ClusterFailure;
+import io.keelmq.bench.load.Arguments;
 import io.keelmq.local.Distribution;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,24 +17,26 @@ import java.util.stream.Stream;
  * @param jvm options of the brokers' JVMs
  * @param settings of the brokers
  * @param home another distribution of KeelMQ than this one
+ * @param groups broker groups on the same three brokers
  * @param syncMillis added to each sync of the log
  * @param roundTripMillis added to each round trip between replicas
  * @param standbyMillis adds a standby with this round trip
  * @param toLeader whether the routes name the leader as the stable address
  */
-record Contender(
+public record Contender(
     Kind kind,
     String name,
     List<String> jvm,
     List<String> clientJvm,
     Map<String, String> settings,
     Optional<Distribution> home,
+    int groups,
     int syncMillis,
     int roundTripMillis,
     Optional<Integer> standbyMillis,
     boolean toLeader) {
 
-  enum Kind {
+  public enum Kind {
     KEELMQ(ClientLibrary.KEELMQ),
     KEELMQ_REMOTING(ClientLibrary.REMOTING),
     KEELMQ_SDK(ClientLibrary.SDK),
@@ -48,6 +50,10 @@ record Contender(
       this.library = library;
     }
 
+    boolean isKeelmq() {
+      return name().startsWith("KEELMQ");
+    }
+
     @Override
     public String toString() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -57,29 +63,25 @@ record Contender(
   private static final Pattern OPTION =
       Pattern.compile("name=\\w[\\w.-]*|(client-)?jvm=.+|set=[^=]+=.*");
   private static final Pattern KEELMQ_OPTION =
-      Pattern.compile("home=.+|stable=leader|(sync|round-trip|standby)-ms=\\d{1,3}");
+      Pattern.compile(
+          "home=.+|groups=[1-9]\\d{0,2}|stable=leader|(sync|round-trip|standby)-ms=\\d{1,3}");
 
   static Contender parse(String text) {
-    List<String> words = List.of(text.split(",", -1));
-    Kind kind =
-        Stream.of(Kind.values())
-            .filter(each -> each.toString().equals(words.get(0)))
-            .findAny()
-            .orElseThrow(
-                () ->
-                    new ClusterFailure(
-                        ClusterFailure.Kind.USAGE,
-                        "no contender \""
-                            + words.get(0)
-                            + "\": expected one of "
-                            + List.of(Kind.values())));
+    return parse(List.of(text.split(",", -1)));
+  }
+
+  /** Takes the kind, and then the options. */
+  public static Contender parse(List<String> words) {
+    List<String> kinds = Stream.of(Kind.values()).map(Kind::toString).toList();
+    Arguments.require(
+        kinds.contains(words.get(0)),
+        "no contender \"" + words.get(0) + "\": expected one of " + kinds);
+    Kind kind = Kind.values()[kinds.indexOf(words.get(0))];
     for (String option : words.subList(1, words.size())) {
-      if (!OPTION.matcher(option).matches()
-          && !(text.startsWith("keelmq") && KEELMQ_OPTION.matcher(option).matches())) {
-        throw new ClusterFailure(
-            ClusterFailure.Kind.USAGE,
-            "\"" + option + "\" is not a valid option of " + kind + ": see --help");
-      }
+      Arguments.require(
+          OPTION.matcher(option).matches()
+              || (kind.isKeelmq() && KEELMQ_OPTION.matcher(option).matches()),
+          "\"" + option + "\" is not a valid option of " + kind + ": see --help");
     }
     return new Contender(
         kind,
@@ -92,6 +94,7 @@ record Contender(
                 Collectors.toUnmodifiableMap(
                     pair -> pair[0], pair -> pair[1], (earlier, later) -> later)),
         last(words, "home=").map(Path::of).map(Distribution::at),
+        Integer.parseInt(last(words, "groups=").orElse("1")),
         Integer.parseInt(last(words, "sync-ms=").orElse("0")),
         Integer.parseInt(last(words, "round-trip-ms=").orElse("0")),
         last(words, "standby-ms=").map(Integer::valueOf),

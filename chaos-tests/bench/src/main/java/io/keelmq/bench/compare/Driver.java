@@ -2,6 +2,9 @@ package io.keelmq.bench.compare;
 
 import com.google.common.base.Throwables;
 import com.google.gson.Gson;
+import io.keelmq.bench.load.Arrivals;
+import io.keelmq.bench.load.MachineLoad;
+import io.keelmq.bench.load.Usage;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.cli.bench.LoadRun;
 import io.keelmq.local.ClusterFailure;
@@ -12,17 +15,18 @@ import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.DoubleUnaryOperator;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -36,20 +40,21 @@ public final class Driver {
    * @param messages the most to send, or the size of the backlog
    */
   record Order(
-      ComparedLoad load,
+      Workload load,
       String topic,
+      int queues,
       boolean createsTopic,
       int seconds,
       long messages,
       List<Long> serverPids) {}
 
+  /** The counters of the servers, of this process and of the machine at one instant. */
+  private record Reading(long atNanos, Usage servers, Usage client, MachineLoad machine) {}
+
   private interface Step {
     void run() throws Exception;
   }
 
-  private static final int BODY_BYTES = 1024;
-  private static final int SENDERS = 64;
-  private static final int DELIVERIES_PER_SECOND = 500;
   private static final Duration LEAD_IN = Duration.ofSeconds(2);
   private static final Duration DEADLINE = Duration.ofSeconds(60);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
@@ -59,10 +64,10 @@ public final class Driver {
   private final Order order;
   private final Map<String, Double> figures = new LinkedHashMap<>();
 
-  /** The measured part of a load that sends. */
-  private long fromNanos;
+  private final Arrivals arrivals = new Arrivals();
 
-  private long toNanos;
+  /** The probe has the number 0. */
+  private final AtomicLong lastNumber = new AtomicLong();
 
   private Driver(ClientLibrary library, Adapter client, Order order) {
     this.library = library;
@@ -91,8 +96,7 @@ public final class Driver {
 
   private static Measurement measure(ClientLibrary library, String endpoints, Order order)
       throws Exception {
-    var setup =
-        new Adapter.Setup(endpoints, order.topic, library.queues, order.load == ComparedLoad.ASYNC);
+    var setup = new Adapter.Setup(endpoints, order.topic, order.queues, order.load);
     Adapter client =
         Class.forName(library.adapter)
             .asSubclass(Adapter.class)
@@ -110,14 +114,13 @@ public final class Driver {
       retry(client::createTopic);
     }
     // The probe shows that the topic has a route and enough replicas.
-    retry(() -> client.sendAndWait(new byte[BODY_BYTES]));
+    retry(() -> client.sendAndWait(new byte[order.load.bytes()]));
     long messages =
-        switch (order.load) {
-          case SYNC -> send(SENDERS, 1, 0);
-          case SINGLE -> send(1, 1, 0);
+        switch (order.load.goal()) {
+          case SEND, RECEIPT -> send();
           case DELIVERY -> deliver();
-          case ASYNC -> send(1, library.inFlight, 0);
           case BACKLOG -> readBacklog();
+          case FAILOVER -> throw new IllegalArgumentException("a client cannot kill a broker");
         };
     return new Measurement(figures, messages, "");
   }
@@ -139,17 +142,24 @@ public final class Driver {
   }
 
   /** Returns the number of acknowledged messages. */
-  private long send(int threads, int inFlight, int perSecond) throws IOException {
-    var settings = new LoadRun.Settings(order.topic, BODY_BYTES, inFlight, perSecond);
+  private long send() throws IOException {
+    int threads = Math.max(1, order.load.threads());
+    int inFlight = order.load.threads() > 0 ? 1 : library.inFlight;
+    var settings =
+        new LoadRun.Settings(order.topic, order.load.bytes(), inFlight, order.load.rate());
     LoadRun.Sink sink = (message, dueNanos) -> sendOne(message, dueNanos, inFlight == 1);
     try (var run =
         new LoadRun(settings, new LoadRun.Outcomes() {}, Collections.nCopies(threads, sink))) {
       run.start(order.messages);
       Waiting.until(LEAD_IN, () -> run.acknowledged() > order.messages / 5);
-      CpuUse start = CpuUse.now(order.serverPids);
+      Reading start = read();
       long before = run.acknowledged();
+      arrivals.forgetDelays();
+      if (order.load.goal() == Workload.Goal.RECEIPT) {
+        run.record(order.messages);
+      }
       Waiting.until(Duration.ofSeconds(order.seconds), run::finished);
-      CpuUse end = CpuUse.now(order.serverPids);
+      Reading end = read();
       long measured = run.acknowledged() - before;
       if (!run.drain(DEADLINE.toNanos())
           || measured == 0
@@ -157,10 +167,13 @@ public final class Driver {
         throw new ClusterFailure(
             "sends were not acknowledged: " + Objects.toString(run.firstFailure(), "no answer"));
       }
-      fromNanos = start.atNanos();
-      toNanos = end.atNanos();
-      figures.put(Measurement.RATE, measured * 1e9 / (toNanos - fromNanos));
-      figures.putAll(end.since(start, measured));
+
+      figures.put(Measurement.RATE, measured * 1e9 / (end.atNanos - start.atNanos));
+      addCosts(start, end, measured);
+      if (order.load.goal() == Workload.Goal.RECEIPT) {
+        Histogram nanos = run.takeLatencies();
+        addDelays(percentile -> nanos.getValueAtPercentile(percentile) / 1e6);
+      }
       if (run.failed() > 0) {
         System.err.println(order.topic + ": " + run.firstFailure());
         figures.put("failed_sends", (double) run.failed());
@@ -169,9 +182,15 @@ public final class Driver {
     }
   }
 
-  /** Every client gets a new array, which begins with the time at which the send was due. */
+  /** Every client gets a new array. */
   private CompletableFuture<?> sendOne(OutgoingMessage message, long dueNanos, boolean waits) {
-    byte[] body = ByteBuffer.allocate(BODY_BYTES).put(message.body()).putLong(0, dueNanos).array();
+    byte[] body = ByteBuffer.allocate(order.load.bytes()).put(message.body()).array();
+    if (order.load.goal() == Workload.Goal.DELIVERY) {
+      Arrivals.stamp(
+          body,
+          lastNumber.incrementAndGet(),
+          Instant.now().minusNanos(System.nanoTime() - dueNanos));
+    }
     try {
       if (!waits) {
         return client.send(body);
@@ -184,27 +203,15 @@ public final class Driver {
   }
 
   private long deliver() throws Exception {
-    // At a fixed rate, the due time identifies a message.
-    var arrivalByDue = new ConcurrentHashMap<Long, Long>();
-    AutoCloseable consumer =
-        consume(body -> arrivalByDue.putIfAbsent(body.getLong(body.position()), System.nanoTime()));
+    AutoCloseable consumer = consume(arrivals::add);
     try (consumer) {
-      Waiting.require(DEADLINE, () -> !arrivalByDue.isEmpty(), "the probe did not arrive");
-      long sent = send(1, library.inFlight, DELIVERIES_PER_SECOND);
-      Waiting.require(DEADLINE, () -> arrivalByDue.size() > sent, "not all messages arrived");
-      var delays = new Histogram(3);
-      arrivalByDue.forEach(
-          (due, arrival) -> {
-            if (due >= fromNanos && due < toNanos) {
-              delays.recordValue(arrival - due);
-            }
-          });
-      if (delays.getTotalCount() == 0) {
-        throw new ClusterFailure(
-            "the producer is too slow for " + DELIVERIES_PER_SECOND + " messages a second");
+      Waiting.require(DEADLINE, () -> arrivals.count() > 0, "the probe did not arrive");
+      long sent = send();
+      Waiting.require(DEADLINE, () -> arrivals.count() > sent, "not all messages arrived");
+      addDelays(arrivals::delayMillis);
+      if (figures.get(Measurement.P99).isNaN()) {
+        throw new ClusterFailure("no message arrived during the measurement");
       }
-      figures.put(Measurement.MEDIAN, delays.getValueAtPercentile(50) / 1e6);
-      figures.put(Measurement.P99, delays.getValueAtPercentile(99) / 1e6);
       return sent;
     }
   }
@@ -214,7 +221,7 @@ public final class Driver {
    * over.
    */
   private long readBacklog() throws Exception {
-    CpuUse start = CpuUse.now(order.serverPids);
+    Reading start = read();
     long messages = 0;
     long nanos = 0;
     while (System.nanoTime() - start.atNanos() < TimeUnit.SECONDS.toNanos(order.seconds)) {
@@ -222,7 +229,7 @@ public final class Driver {
       messages += order.messages;
     }
     figures.put(Measurement.RATE, messages * 1e9 / nanos);
-    figures.putAll(CpuUse.now(order.serverPids).since(start, messages));
+    addCosts(start, read(), messages);
     return messages;
   }
 
@@ -250,6 +257,33 @@ public final class Driver {
       throw new ClusterFailure(
           "only " + arrived + " of " + order.messages + " messages arrived", e);
     }
+  }
+
+  private Reading read() throws IOException {
+    Usage servers = Usage.of(order.serverPids);
+    Usage own = Usage.of(List.of(ProcessHandle.current().pid()));
+    MachineLoad machine = MachineLoad.now();
+    return new Reading(System.nanoTime(), servers, own, machine);
+  }
+
+  /** Adds the cost of each message, and what else the machine did. */
+  private void addCosts(Reading start, Reading end, long messages) {
+    Usage servers = end.servers.since(start.servers);
+    Usage own = end.client.since(start.client);
+    figures.put(Measurement.SERVER_CPU, servers.cpuSeconds() * 1e6 / messages);
+    figures.put("client_cpu_us", own.cpuSeconds() * 1e6 / messages);
+    if (!end.machine.ticks().isEmpty()) {
+      double ownPercent =
+          100 * (servers.cores() + own.cores()) / Runtime.getRuntime().availableProcessors();
+      figures.put(
+          "others_percent", Math.max(0, end.machine.busyPercent(start.machine) - ownPercent));
+      figures.put(Measurement.STEAL, end.machine.stealPercent(start.machine));
+    }
+  }
+
+  private void addDelays(DoubleUnaryOperator millisAtPercentile) {
+    figures.put(Measurement.MEDIAN, millisAtPercentile.applyAsDouble(50));
+    figures.put(Measurement.P99, millisAtPercentile.applyAsDouble(99));
   }
 
   private AutoCloseable consume(Consumer<ByteBuffer> listener) throws Exception {

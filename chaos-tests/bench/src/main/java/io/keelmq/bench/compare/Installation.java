@@ -1,25 +1,35 @@
 package io.keelmq.bench.compare;
 
 import com.google.gson.Gson;
+import io.keelmq.bench.load.Testbed;
+import io.keelmq.bench.recovery.FailoverBench;
 import io.keelmq.client.KeelException;
 import io.keelmq.local.ClusterFailure;
+import io.keelmq.local.Sandbox;
 import io.keelmq.local.SystemCommand;
 import io.keelmq.local.Waiting;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.commons.io.FileUtils;
 
 /**
  * The processes of a contender: its servers and its {@link Driver}. They stay warm for all rounds.
- * Owned by one thread.
+ * In a sandbox, they are suspended outside their turns. Owned by one thread.
  */
-final class Installation implements Alternation.Participant<ComparedLoad> {
+final class Installation implements Alternation.Participant {
+
+  private record Backlog(String topic, long messages) {}
 
   /** For the timers that became due during a suspension, and for an election. */
   private static final Duration SETTLE = Duration.ofSeconds(4);
@@ -29,36 +39,35 @@ final class Installation implements Alternation.Participant<ComparedLoad> {
 
   private final Contender contender;
   private final Path folder;
-  private final Servers servers;
-  private final Process driver;
   private final int maxMessages;
+
+  /** The topic of the latest asynchronous load, for each kind of message. */
+  private final Map<Workload, Backlog> backlogs = new HashMap<>();
+
+  private Servers servers = new Servers.Foreign("", List.of());
+  private Process driver;
   private int topics;
 
-  /** The topic of the latest asynchronous load. */
-  private String backlog = "";
-
-  private long backlogMessages;
-
-  private Installation(
-      Contender contender, Path folder, Servers servers, Process driver, int maxMessages) {
+  Installation(Contender contender, Path folder, int maxMessages) {
     this.contender = contender;
     this.folder = folder;
-    this.servers = servers;
-    this.driver = driver;
     this.maxMessages = maxMessages;
   }
 
-  static Installation start(Contender contender, Path folder, int maxMessages) throws IOException {
+  void start() throws IOException {
     ClientLibrary library = contender.kind().library;
     var jvms = new Jvms(folder, library.compile(folder.resolve("classes")), contender.clientJvm());
-    Servers servers =
+    servers =
         switch (contender.kind()) {
-          case KEELMQ, KEELMQ_REMOTING, KEELMQ_SDK -> KeelServers.start(contender, folder);
+          case KEELMQ, KEELMQ_REMOTING, KEELMQ_SDK -> new KeelServers(contender);
           case ROCKETMQ_HA -> RocketmqServers.start(contender, folder, "ASYNC_FLUSH");
           case ROCKETMQ_HA_SYNC -> RocketmqServers.start(contender, folder, "SYNC_FLUSH");
           case KAFKA -> KafkaServers.start(contender, folder);
         };
-    Process driver =
+    if (servers instanceof KeelServers own) {
+      own.start();
+    }
+    driver =
         jvms.builder(
                 "client",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
@@ -69,7 +78,6 @@ final class Installation implements Alternation.Participant<ComparedLoad> {
                 servers.endpoints())
             .redirectOutput(ProcessBuilder.Redirect.PIPE)
             .start();
-    return new Installation(contender, folder, servers, driver, maxMessages);
   }
 
   @Override
@@ -78,25 +86,39 @@ final class Installation implements Alternation.Participant<ComparedLoad> {
   }
 
   @Override
-  public void resume() {
-    signal("-CONT");
-    Waiting.pause(SETTLE);
+  public boolean supports(Workload load) {
+    return load.goal() != Workload.Goal.FAILOVER || contender.kind() == Contender.Kind.KEELMQ;
   }
 
   @Override
-  public Measurement measure(ComparedLoad load, int seconds) {
-    if (load == ComparedLoad.BACKLOG && backlogMessages == 0) {
-      Measurement fill = measure(ComparedLoad.ASYNC, seconds);
+  public void resume() {
+    if (Sandbox.isInside()) {
+      signal("-CONT");
+      Waiting.pause(SETTLE);
+    }
+  }
+
+  @Override
+  public Measurement measure(Workload load, int seconds) {
+    boolean reads = load.goal() == Workload.Goal.BACKLOG;
+    if (reads && !backlogs.containsKey(load.fill())) {
+      Measurement fill = measure(load.fill(), seconds);
       if (fill.hasFailed()) {
         return fill;
       }
     }
     try {
-      // Otherwise the kernel writes the pages of an earlier load during this one.
-      SystemCommand.output(List.of("sync", "-f", folder.toString()), Servers.DEADLINE);
-      return load == ComparedLoad.BACKLOG
-          ? ask(new Driver.Order(load, backlog, false, seconds, backlogMessages, servers.pids()))
-          : onNewTopic(load, seconds);
+      if (Sandbox.isInside()) {
+        // Otherwise the kernel writes the pages of an earlier load during this one.
+        SystemCommand.output(List.of("sync", "-f", folder.toString()), Testbed.DEADLINE);
+      }
+      if (!reads) {
+        return onNewTopic(load, seconds);
+      }
+      Backlog backlog = backlogs.get(load.fill());
+      return ask(
+          new Driver.Order(
+              load, backlog.topic, queues(), false, seconds, backlog.messages, servers.pids()));
     } catch (IOException | UncheckedIOException | ClusterFailure | KeelException e) {
       return Measurement.failure(e.toString());
     }
@@ -104,30 +126,66 @@ final class Installation implements Alternation.Participant<ComparedLoad> {
 
   @Override
   public void suspend() {
-    signal("-STOP");
+    if (Sandbox.isInside()) {
+      signal("-STOP");
+    }
   }
 
-  private Measurement onNewTopic(ComparedLoad load, int seconds) throws IOException {
-    String topic = load + "-" + topics++;
-    boolean isMissing = true;
+  /**
+   * Ends the client and KeelMQ's servers, and keeps the logs. Other servers end with the sandbox.
+   */
+  void end(Path logs) {
+    Optional.ofNullable(driver).ifPresent(Process::destroyForcibly);
     if (servers instanceof KeelServers own) {
-      own.createTopic(topic, contender.kind().library.queues);
-      isMissing = false;
+      own.bed.keepLogs(Optional.of(logs));
+      own.bed.close();
     }
+    try {
+      FileUtils.copyDirectory(
+          Files.createDirectories(folder.resolve("logs")).toFile(), logs.toFile());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private Measurement onNewTopic(Workload load, int seconds) throws IOException {
+    String topic = load + "-" + topics++;
+    if (servers instanceof KeelServers own) {
+      own.createTopic(topic, queues());
+      if (load.goal() == Workload.Goal.FAILOVER) {
+        return new Measurement(
+            Map.of(Measurement.PAUSE, FailoverBench.once(own.bed, topic)), 0, "");
+      }
+    }
+    long most = load.isBulk() ? maxMessages : Long.MAX_VALUE;
     Measurement result =
         ask(
             new Driver.Order(
                 load,
                 topic,
-                isMissing,
+                queues(),
+                !contender.kind().isKeelmq(),
                 seconds,
-                load == ComparedLoad.ASYNC ? maxMessages : Long.MAX_VALUE,
+                most,
                 servers.pids()));
-    if (load == ComparedLoad.ASYNC) {
-      backlog = topic;
-      backlogMessages = result.messages();
+    if (load.isBulk() && !result.hasFailed()) {
+      Optional.ofNullable(backlogs.put(load.fill(), new Backlog(topic, result.messages())))
+          .ifPresent(replaced -> free(replaced.topic));
+    } else {
+      free(topic);
     }
     return result;
+  }
+
+  /** Deletes a topic. In a sandbox all topics stay, because the other brokers keep theirs too. */
+  private void free(String topic) {
+    if (!Sandbox.isInside() && servers instanceof KeelServers own) {
+      own.bed.client().admin().deleteTopic(topic);
+    }
+  }
+
+  private int queues() {
+    return contender.kind().library.queues * contender.groups();
   }
 
   private Measurement ask(Driver.Order order) throws IOException {

@@ -1,5 +1,6 @@
 package io.keelmq.bench.compare;
 
+import io.keelmq.bench.load.Testbed;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Node;
 import io.keelmq.local.Waiting;
@@ -68,7 +69,7 @@ record Jvms(Path folder, String classPath, List<String> options) {
 
   static void awaitPort(Process server, int port) {
     Waiting.require(
-        Servers.DEADLINE,
+        Testbed.DEADLINE,
         () -> !server.isAlive() || listens(port),
         "no server listened on port " + port);
     if (!server.isAlive()) {

@@ -1,5 +1,6 @@
 package io.keelmq.bench.compare;
 
+import io.keelmq.bench.load.Testbed;
 import io.keelmq.local.Node;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
@@ -13,7 +14,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** Three nodes of Kafka, each both broker and controller. */
-record KafkaServers(String endpoints, List<Long> pids) implements Servers {
+final class KafkaServers {
 
   /** Any 16 bytes in Base64. */
   private static final String CLUSTER_ID = "a2VlbG1xLWNvbXBhcmUtMQ";
@@ -29,7 +30,9 @@ record KafkaServers(String endpoints, List<Long> pids) implements Servers {
       replica.lag.time.max.ms=86400000
       """;
 
-  static KafkaServers start(Contender contender, Path folder) throws IOException {
+  private KafkaServers() {}
+
+  static Servers start(Contender contender, Path folder) throws IOException {
     var jvms = new Jvms(folder, ClientLibrary.KAFKA.fetch(), contender.jvm());
     List<Node> nodes = new PortPlan.Free(Seed.fresh().random()).place(3, 0);
     String voters =
@@ -56,7 +59,7 @@ record KafkaServers(String endpoints, List<Long> pids) implements Servers {
                   "-c",
                   file)
               .command(),
-          DEADLINE);
+          Testbed.DEADLINE);
       builders.add(jvms.builder(node.id(), "kafka.Kafka", file));
     }
     var processes = new LinkedHashMap<Process, Integer>();
@@ -64,7 +67,7 @@ record KafkaServers(String endpoints, List<Long> pids) implements Servers {
       processes.put(builders.get(i).start(), nodes.get(i).clientPort());
     }
     processes.forEach(Jvms::awaitPort);
-    return new KafkaServers(
+    return new Servers.Foreign(
         nodes.stream().map(node -> node.client().toString()).collect(Collectors.joining(",")),
         processes.keySet().stream().map(Process::pid).toList());
   }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A name server of RocketMQ, and a master that waits for one of its two slaves. */
-record RocketmqServers(String endpoints, List<Long> pids) implements Servers {
+final class RocketmqServers {
 
   private static final String COMMON =
       """
@@ -37,8 +37,9 @@ record RocketmqServers(String endpoints, List<Long> pids) implements Servers {
       diskMaxUsedSpaceRatio=95
       """;
 
-  static RocketmqServers start(Contender contender, Path folder, String flushDiskType)
-      throws IOException {
+  private RocketmqServers() {}
+
+  static Servers start(Contender contender, Path folder, String flushDiskType) throws IOException {
     var jvms = new Jvms(folder, ClientLibrary.REMOTING.fetch(), contender.jvm());
     List<Node> nodes = new PortPlan.Free(Seed.fresh().random()).place(3, 1);
     Node names = nodes.get(0);
@@ -78,6 +79,6 @@ record RocketmqServers(String endpoints, List<Long> pids) implements Servers {
       Jvms.awaitPort(broker, port);
       pids.add(broker.pid());
     }
-    return new RocketmqServers(names.client().toString(), pids);
+    return new Servers.Foreign(names.client().toString(), pids);
   }
 }

@@ -1,15 +1,15 @@
 package io.keelmq.bench.compare;
 
-import java.time.Duration;
 import java.util.List;
 
-/** The running brokers and name servers of a contender. They end with the sandbox. */
+/** The brokers and name servers of a contender, once they run. */
 interface Servers {
-
-  Duration DEADLINE = Duration.ofMinutes(3);
 
   /** For the client, separated by commas. */
   String endpoints();
 
   List<Long> pids();
+
+  /** Servers of another project, which {@link Jvms} has started. */
+  record Foreign(String endpoints, List<Long> pids) implements Servers {}
 }

@@ -1,9 +1,9 @@
 package io.keelmq.bench.compare;
 
 import com.google.common.math.Quantiles;
+import io.keelmq.bench.load.Arguments;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
-import io.keelmq.local.ClusterFailure;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
@@ -47,18 +47,14 @@ public final class Standings {
    * @param pairs each as {@code NAME/NAME}; if empty, the first name with each other one
    */
   public Standings(List<String> names, List<String> pairs) {
-    if (Set.copyOf(names).size() < names.size()) {
-      throw new ClusterFailure(
-          ClusterFailure.Kind.USAGE,
-          "two of " + names + " have the same name: add ,name=NAME to one");
-    }
+    Arguments.require(
+        Set.copyOf(names).size() == names.size(),
+        "two of " + names + " have the same name: add ,name=NAME to one");
     for (String pair : pairs) {
       List<String> sides = List.of(pair.split("/", -1));
-      if (sides.size() != 2 || !names.containsAll(sides)) {
-        throw new ClusterFailure(
-            ClusterFailure.Kind.USAGE,
-            "--ratios " + pair + ": expected NAME/NAME with two of " + names);
-      }
+      Arguments.require(
+          sides.size() == 2 && names.containsAll(sides),
+          "--ratios " + pair + ": expected NAME/NAME with two of " + names);
     }
     this.names = names;
     this.pairs =

@@ -1,13 +1,14 @@
 package io.keelmq.bench.growth;
 
+import io.keelmq.bench.load.Testbed;
+import io.keelmq.bench.load.Usage;
 import io.keelmq.common.Json;
-import io.keelmq.local.LocalCluster;
+import io.keelmq.local.Node;
 import io.keelmq.local.ProcessStatus;
-import io.keelmq.local.ScratchCluster;
+import io.keelmq.local.Waiting;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
-import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -21,8 +22,6 @@ import picocli.CommandLine.Option;
     showDefaultValues = true,
     description = "CPU, resident memory and threads of a broker with idle groups, as JSON.")
 public final class IdleBench implements Callable<Integer> {
-
-  private static final Duration DEADLINE = Duration.ofMinutes(2);
 
   /** The mean of the brokers. */
   private record Cost(double corePercent, double residentMib, double threads) {
@@ -44,28 +43,23 @@ public final class IdleBench implements Callable<Integer> {
     }
   }
 
-  @Option(names = "--groups", defaultValue = "30")
-  int groups;
+  @Option(names = "--groups")
+  int groups = 30;
 
-  @Option(
-      names = "--settle",
-      defaultValue = "180",
-      description = "Seconds before each measurement.")
-  int settleSeconds;
+  @Option(names = "--settle", description = "Seconds before each measurement.")
+  int settleSeconds = 180;
 
-  @Option(names = "--seconds", defaultValue = "30", description = "Length of each measurement.")
-  int seconds;
+  @Option(names = "--seconds", description = "Length of each measurement.")
+  int seconds = 30;
 
   @Override
-  public Integer call() throws InterruptedException {
-    try (var scratch = ScratchCluster.create(UnaryOperator.identity())) {
-      LocalCluster cluster = scratch.cluster();
-      cluster.start(DEADLINE);
-      Cost one = measure(cluster);
+  public Integer call() {
+    try (var bed = Testbed.started(1, options -> options)) {
+      Cost one = measure(bed);
       one.print("a broker with 1 group");
       if (groups > 1) {
-        cluster.addGroups(groups, DEADLINE);
-        Cost many = measure(cluster);
+        bed.cluster().addGroups(groups, Testbed.DEADLINE);
+        Cost many = measure(bed);
         many.print("a broker with " + groups + " groups");
         many.forEachAdded(groups - 1, one).print("each added group");
       }
@@ -73,28 +67,13 @@ public final class IdleBench implements Callable<Integer> {
     }
   }
 
-  private Cost measure(LocalCluster cluster) throws InterruptedException {
-    TimeUnit.SECONDS.sleep(settleSeconds);
-    long began = System.nanoTime();
-    double cpuBefore = meanCpuNanos(cluster);
-    TimeUnit.SECONDS.sleep(seconds);
-    double cores = (meanCpuNanos(cluster) - cpuBefore) / (System.nanoTime() - began);
-    return new Cost(100 * cores, mean(cluster, "VmRSS") / 1_024, mean(cluster, "Threads"));
-  }
-
-  private static double meanCpuNanos(LocalCluster cluster) {
-    return cluster.brokers().stream()
-        .map(cluster::cpuTime)
-        .mapToLong(Duration::toNanos)
-        .average()
-        .orElseThrow();
-  }
-
-  /** The mean of a field of {@code /proc/PID/status}. */
-  private static double mean(LocalCluster cluster, String field) {
-    return cluster.brokers().stream()
-        .mapToLong(broker -> ProcessStatus.field(cluster.pid(broker), field).orElseThrow())
-        .average()
-        .orElseThrow();
+  private Cost measure(Testbed bed) {
+    Waiting.pause(Duration.ofSeconds(settleSeconds));
+    List<Node> brokers = bed.cluster().brokers();
+    Usage usage = bed.usage(brokers, () -> Waiting.pause(Duration.ofSeconds(seconds)));
+    return new Cost(
+        100 * usage.cores() / brokers.size(),
+        bed.ofBrokers(pid -> ProcessStatus.field(pid, "VmRSS")).getAverage() / 1_024,
+        bed.ofBrokers(pid -> ProcessStatus.field(pid, "Threads")).getAverage());
   }
 }

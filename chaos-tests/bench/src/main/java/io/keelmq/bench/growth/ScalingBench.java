@@ -1,14 +1,12 @@
 package io.keelmq.bench.growth;
 
-import io.keelmq.bench.load.Fill;
-import io.keelmq.client.KeelClient;
+import io.keelmq.bench.compare.Alternation;
+import io.keelmq.bench.load.Sends;
+import io.keelmq.bench.load.Testbed;
 import io.keelmq.common.Json;
-import io.keelmq.local.ClusterOptions;
-import io.keelmq.local.LocalCluster;
-import io.keelmq.local.ScratchCluster;
-import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -29,84 +27,58 @@ public final class ScalingBench implements Callable<Integer> {
   private static final int BROKERS_PER_GROUP = 3;
   private static final int QUEUES_PER_GROUP = 4;
   private static final int MAX_IN_FLIGHT = 8_192;
-  private static final Duration DEADLINE = Duration.ofMinutes(5);
 
-  @Option(
-      names = "--groups",
-      split = ",",
-      defaultValue = "1,2,4",
-      description = "Numbers of broker groups.")
-  List<Integer> groups;
+  @Option(names = "--groups", split = ",", description = "Numbers of broker groups.")
+  List<Integer> groups = List.of(1, 2, 4);
 
-  @Option(
-      names = "--disk-kib",
-      defaultValue = "2048",
-      description = "What a broker's disk writes in a second, KiB.")
-  int diskKib;
+  @Option(names = "--disk-kib", description = "What a broker's disk writes in a second, KiB.")
+  int diskKib = 2_048;
 
-  @Option(names = "--body", defaultValue = "1024", description = "Bytes of a message.")
-  int bodyBytes;
+  @Option(names = "--body", description = "Bytes of a message.")
+  int bodyBytes = 1_024;
 
-  @Option(
-      names = "--seconds",
-      defaultValue = "10",
-      description = "About how long one measurement takes.")
-  int seconds;
+  @Option(names = "--seconds", description = "About how long one measurement takes.")
+  int seconds = 10;
 
-  @Option(names = "--rounds", defaultValue = "3")
-  int rounds;
+  @Option(names = "--rounds")
+  int rounds = 3;
 
-  private final List<ScratchCluster> clusters = new ArrayList<>();
+  private final Map<Integer, Testbed> beds = new HashMap<>();
 
   @Override
   public Integer call() {
     try {
-      for (int count : groups) {
-        clusters.add(start(count));
-        System.err.println(count + " groups are ready");
-      }
-      for (int round = 0; round <= rounds; round++) {
-        for (int i = 0; i < groups.size(); i++) {
-          double perSecond = measure(clusters.get(i).cluster(), groups.get(i));
-          // The first round warms up.
-          if (round > 0) {
-            System.out.println(
-                new Json()
-                    .put("groups", groups.get(i))
-                    .put("round", round)
-                    .put("messages_per_second", perSecond));
-          }
-        }
-      }
+      groups.forEach(count -> beds.computeIfAbsent(count, this::start));
+      // The first measurement warms up.
+      groups.forEach(this::measure);
+      Alternation.inTurn(
+          groups, rounds, (count, round) -> System.out.println(measure(count).put("round", round)));
       return 0;
     } finally {
-      clusters.forEach(ScratchCluster::close);
+      beds.values().forEach(Testbed::close);
     }
   }
 
-  private ScratchCluster start(int count) {
+  private Testbed start(int count) {
     List<String> slow = List.of("-D" + SlowDisk.BYTES_PER_SECOND + "=" + diskKib * 1_024L);
-    ScratchCluster scratch =
-        ScratchCluster.create(
-            (ClusterOptions standard) ->
-                standard
+    var bed =
+        Testbed.started(
+            count,
+            options ->
+                options
                     .withBrokers(count * BROKERS_PER_GROUP)
                     .withBrokerJvm(slow)
                     .withBrokerMain(SlowDisk.class));
-    scratch.cluster().start(count, DEADLINE);
-    try (var client = KeelClient.connect(scratch.cluster().endpoints())) {
-      client.admin().createTopic(TOPIC, count * QUEUES_PER_GROUP);
-    }
-    return scratch;
+    bed.client().admin().createTopic(TOPIC, count * QUEUES_PER_GROUP);
+    System.err.println(count + " groups are ready");
+    return bed;
   }
 
-  /** Returns messages per second, each stored by three brokers. */
-  private double measure(LocalCluster cluster, int count) {
+  private Json measure(int count) {
     long messages = (long) count * seconds * diskKib * 1_024 / bodyBytes;
-    try (var client = KeelClient.connect(cluster.endpoints())) {
-      long nanos =
-          new Fill(TOPIC, new byte[bodyBytes], MAX_IN_FLIGHT, DEADLINE).send(client, messages);
-      return messages / (nanos / 1e9);
-    }
+    long nanos =
+        new Sends(TOPIC, new byte[bodyBytes], MAX_IN_FLIGHT)
+            .fill(beds.get(count).client(), messages);
+    return new Json().put("groups", count).put("messages_per_second", messages / (nanos / 1e9));
   }
 }

@@ -1,2 +1,5 @@
-/** What the benchmarks share: a cluster for one measurement, loads, and the pauses in them. */
+/**
+ * What all benchmarks share: the cluster of a measurement, the sends of KeelMQ's client, the use of
+ * resources, and the report of figures that have limits.
+ */
 package io.keelmq.bench.load;

@@ -1,23 +1,23 @@
 package io.keelmq.bench.recovery;
 
-import io.keelmq.bench.load.ClusterBench;
 import io.keelmq.bench.load.Pauses;
 import io.keelmq.bench.load.Pauses.Pause;
-import io.keelmq.bench.load.Receipts;
-import io.keelmq.client.KeelClient;
+import io.keelmq.bench.load.Sends;
+import io.keelmq.bench.load.Testbed;
 import io.keelmq.client.cli.bench.LoadRun;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
-import io.keelmq.local.ClusterOptions;
-import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
-import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -30,69 +30,88 @@ import picocli.CommandLine.Option;
     name = "failover",
     showDefaultValues = true,
     description = "Pause around kill -9 of the leader, over many kills, as JSON.")
-public final class FailoverBench extends ClusterBench {
+public final class FailoverBench implements Callable<Integer>, LoadRun.Outcomes {
+
+  private record Answer(long dueNanos, long receiptNanos) {}
 
   private static final String TOPIC = "pauses";
   private static final Duration PROGRESS = Duration.ofSeconds(60);
 
-  @Option(names = "--rate", defaultValue = "1000", description = "Messages per second.")
-  int rate;
+  @Option(names = "--rate", description = "Messages per second.")
+  int rate = 1_000;
 
-  @Option(names = "--body", defaultValue = "256", description = "Bytes of a message.")
-  int bodyBytes;
+  @Option(names = "--body", description = "Bytes of a message.")
+  int bodyBytes = 256;
 
-  @Option(names = "--brokers", defaultValue = "3", description = "Number of brokers, 3 or 5.")
-  int brokers;
+  @Option(names = "--brokers", description = "Number of brokers, 3 or 5.")
+  int brokers = 3;
 
-  @Option(names = "--kills", defaultValue = "10")
-  int kills;
+  @Option(names = "--kills")
+  int kills = 10;
 
-  @Option(
-      names = "--election-timeout",
-      defaultValue = "1000ms",
-      description = "Election timeout of the brokers.")
-  String electionTimeout;
+  @Option(names = "--election-timeout", description = "Election timeout of the brokers.")
+  String electionTimeout = "1000ms";
 
-  @Override
-  protected ClusterOptions options(ClusterOptions standard) {
-    return standard
-        .withBrokers(brokers)
-        .withBrokerSettings(Map.of("raft.election.timeout", electionTimeout));
+  @Option(names = "--set", paramLabel = "KEY=VALUE", description = "A setting of the brokers.")
+  Map<String, String> settings = Map.of();
+
+  private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
+  private LoadRun load;
+
+  /** Kills the leader of a running cluster once, and returns the longest pause in milliseconds. */
+  public static double once(Testbed bed, String topic) {
+    var bench = new FailoverBench();
+    Pause pause = bench.measure(bed, topic, 1).get(0);
+    if (bench.load.firstFailure() != null) {
+      throw new ClusterFailure("a send has failed: " + bench.load.firstFailure());
+    }
+    return Pauses.millis(pause.longestGapNanos());
   }
 
   @Override
-  protected Json measure(LocalCluster cluster, KeelClient client) {
-    client.admin().createTopic(TOPIC, 4);
+  public Integer call() {
+    var all = new HashMap<>(settings);
+    all.putIfAbsent("raft.election.timeout", electionTimeout);
+    try (var bed =
+        Testbed.started(1, options -> options.withBrokers(brokers).withBrokerSettings(all))) {
+      bed.client().admin().createTopic(TOPIC, 4);
+      System.out.println(report(measure(bed, TOPIC, kills)));
+    }
+    return load.failed() == 0 && load.troubles().isEmpty() ? 0 : 1;
+  }
+
+  @Override
+  public void acknowledged(long dueNanos, long receiptNanos) {
+    answers.add(new Answer(dueNanos, receiptNanos));
+  }
+
+  private List<Pause> measure(Testbed bed, String topic, int times) {
     var killedNanos = new ArrayList<Long>();
-    var receipts = new Receipts();
-    LoadRun load = receipts.steadyLoad(client, TOPIC, rate, bodyBytes, new Seed(1));
-    try (load) {
-      load.start(Long.MAX_VALUE);
-      for (int kill = 1; kill <= kills; kill++) {
-        awaitSecondOf(load);
-        Node leader = cluster.leader();
+    try (LoadRun run = Sends.steady(topic, bodyBytes, rate).start(bed.client(), this)) {
+      load = run;
+      for (int kill = 1; kill <= times; kill++) {
+        awaitSecondOfSends();
+        Node leader = bed.cluster().leader();
         killedNanos.add(System.nanoTime());
-        cluster.kill(leader);
-        awaitSecondOf(load);
-        cluster.startNode(leader);
-        cluster.awaitReady(cluster.brokers(), LocalCluster.START_DEADLINE);
-        System.err.printf(Locale.ROOT, "kill %d of %d: %s%n", kill, kills, leader.id());
+        bed.cluster().kill(leader);
+        awaitSecondOfSends();
+        bed.restart(leader);
+        System.err.printf(Locale.ROOT, "kill %d of %d: %s%n", kill, times, leader.id());
       }
-      awaitSecondOf(load);
-      load.drain(Receipts.TIMEOUT.toNanos());
+      awaitSecondOfSends();
+      run.drain(Testbed.DEADLINE.toNanos());
     }
-    require(load.failed() == 0 && load.troubles().isEmpty());
-    return report(receipts.pausesAround(killedNanos), load);
+    var pauses = new Pauses(killedNanos);
+    answers.forEach(answer -> pauses.ok(answer.dueNanos, answer.receiptNanos));
+    return pauses.pauses();
   }
 
-  private void awaitSecondOf(LoadRun load) {
+  private void awaitSecondOfSends() {
     long wanted = load.acknowledged() + rate;
-    if (!Waiting.until(PROGRESS, () -> load.acknowledged() >= wanted)) {
-      throw new ClusterFailure("sends made no progress within " + PROGRESS);
-    }
+    Waiting.require(PROGRESS, () -> load.acknowledged() >= wanted, "sends made no progress");
   }
 
-  private Json report(List<Pause> pauses, LoadRun load) {
+  private Json report(List<Pause> pauses) {
     var gaps = pauses.stream().map(Pause::longestGapNanos).toList();
     var firsts = pauses.stream().map(Pause::firstOkNanos).toList();
     return new Json()

@@ -1,5 +1,10 @@
 package io.keelmq.bench.size;
 
+import io.keelmq.bench.load.Arrivals;
+import io.keelmq.bench.load.Requirement;
+import io.keelmq.bench.load.Scorecard;
+import io.keelmq.bench.load.Stage;
+import io.keelmq.bench.load.Usage;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.Run;
 import java.time.Duration;
@@ -19,9 +24,11 @@ final class BacklogRow {
   private static final int BODY_BYTES = 1_024;
 
   private final Trial trial;
+  private final Scorecard card;
 
   BacklogRow(Trial trial) {
     this.trial = trial;
+    this.card = trial.card();
   }
 
   void measure() {
@@ -36,15 +43,13 @@ final class BacklogRow {
       // The first consumer makes the broker read classes. Its topic is far from the measured one.
       consume(topic(turn), size, new Arrivals());
       var arrivals = new Arrivals();
-      Trial.Cost cost = trial.cost(() -> consume(topic(TOPICS / 2 + turn), size, arrivals));
+      Usage cost = trial.cost(() -> consume(topic(TOPICS / 2 + turn), size, arrivals));
       trial.reportCost("delivery", cost, size);
-      trial
-          .report()
-          .add(
-              "read_bytes_per_body_byte",
-              (double) cost.bytesRead() / size / BODY_BYTES,
-              Requirement.atMost(3));
-      trial.report().add("missing_messages", arrivals.missing(size), Requirement.ZERO);
+      card.add(
+          "read_bytes_per_body_byte",
+          (double) cost.bytesRead() / size / BODY_BYTES,
+          Requirement.atMost(3));
+      card.add("missing_messages", arrivals.missing(size), Requirement.ZERO);
       trial.reportMemory();
     }
   }
@@ -52,7 +57,7 @@ final class BacklogRow {
   private void consume(String topic, int messages, Arrivals arrivals) {
     var consumer = Traffic.consume(trial, topic, arrivals);
     try (consumer) {
-      Waiting.until(trial.plan().patience(), () -> arrivals.missing(messages) == 0);
+      Waiting.until(trial.patience(), () -> arrivals.missing(messages) == 0);
     }
   }
 

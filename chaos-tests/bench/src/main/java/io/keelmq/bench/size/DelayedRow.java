@@ -1,5 +1,10 @@
 package io.keelmq.bench.size;
 
+import io.keelmq.bench.load.Arrivals;
+import io.keelmq.bench.load.Requirement;
+import io.keelmq.bench.load.Scorecard;
+import io.keelmq.bench.load.Stage;
+import io.keelmq.bench.load.Usage;
 import io.keelmq.client.Consumer;
 import io.keelmq.client.StartAt;
 import io.keelmq.local.ClusterFailure;
@@ -28,10 +33,12 @@ final class DelayedRow {
   private static final long OTHER_TIMER_MILLIS = 100;
 
   private final Trial trial;
+  private final Scorecard card;
   private int distant;
 
   DelayedRow(Trial trial) {
     this.trial = trial;
+    this.card = trial.card();
   }
 
   void measure() {
@@ -53,7 +60,7 @@ final class DelayedRow {
   private double addDistant(int count) {
     Instant due = Instant.now().plus(DISTANT);
     // Their numbers are beyond those of any burst.
-    Trial.Cost cost =
+    Usage cost =
         trial.cost(
             () ->
                 trial.fill(
@@ -78,30 +85,25 @@ final class DelayedRow {
         throw new ClusterFailure("the messages were due before all of them were stored");
       }
       Waiting.pause(Duration.between(Instant.now(), due));
-      Trial.Cost cost =
+      Usage cost =
           trial.cost(
               () ->
-                  trial
-                      .report()
-                      .add(
-                          "release_seconds",
-                          trial.secondsUntil(() -> released() - releasedBefore >= burst),
-                          Requirement.NONE));
+                  card.add(
+                      "release_seconds",
+                      trial.secondsUntil(() -> released() - releasedBefore >= burst)));
       trial.reportCost("release", cost, released() - releasedBefore);
       boolean allArrived =
           Waiting.until(
-              trial.plan().window().plusMillis(OTHER_TIMERS * OTHER_TIMER_MILLIS),
+              trial.window().plusMillis(OTHER_TIMERS * OTHER_TIMER_MILLIS),
               () -> timers.missing(OTHER_TIMERS) == 0);
-      trial
-          .report()
-          .add(
-              "other_timer_late_millis",
-              allArrived ? timers.delayMillis(100) : Double.POSITIVE_INFINITY,
-              Requirement.atMost(2_000));
-      trial.report().add("other_timers_early", timers.early(), Requirement.ZERO);
+      card.add(
+          "other_timer_late_millis",
+          allArrived ? timers.delayMillis(100) : Double.POSITIVE_INFINITY,
+          Requirement.atMost(2_000));
+      card.add("other_timers_early", timers.early(), Requirement.ZERO);
     }
     trial.reportMemory();
-    trial.report().add("disk_mib", trial.diskMib(), Requirement.NONE);
+    card.add("disk_mib", trial.diskMib());
   }
 
   private void check(Instant began, int burst) {
@@ -109,12 +111,10 @@ final class DelayedRow {
     // The store time of a delayed message is the time at which it got its offset.
     trial.read(
         TOPIC, StartAt.time(began), message -> arrivals.add(message.body(), message.storeTime()));
-    trial.report().add("missing_messages", arrivals.missing(burst), Requirement.ZERO);
-    trial.report().add("early_messages", arrivals.early(), Requirement.ZERO);
+    card.add("missing_messages", arrivals.missing(burst), Requirement.ZERO);
+    card.add("early_messages", arrivals.early(), Requirement.ZERO);
     double pending = OpsProbe.metric(trial.cluster().leader(), "keelmq_held_runs");
-    trial
-        .report()
-        .add("missing_pending_messages", Math.max(0, distant - pending), Requirement.ZERO);
+    card.add("missing_pending_messages", Math.max(0, distant - pending), Requirement.ZERO);
   }
 
   private long released() {

@@ -1,9 +1,15 @@
 package io.keelmq.bench.size;
 
-import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
-import io.keelmq.bench.load.Fill;
+import io.keelmq.bench.load.Arrivals;
+import io.keelmq.bench.load.Requirement;
+import io.keelmq.bench.load.Scorecard;
+import io.keelmq.bench.load.Sends;
+import io.keelmq.bench.load.Stage;
+import io.keelmq.bench.load.Tally;
+import io.keelmq.bench.load.Usage;
+import io.keelmq.bench.plain.PlainClients;
+import io.keelmq.bench.plain.RemotingConsumer;
+import io.keelmq.bench.plain.SdkConsumer;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Node;
 import io.keelmq.local.Waiting;
@@ -13,11 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * Very many idle consumers at the leader: their cost, the delays of a busy consumer beside them,
@@ -29,48 +31,55 @@ final class IdleRow {
   private static final int STARTED_TOGETHER = 100;
 
   private final Trial trial;
+  private final Scorecard card;
   private final int fullSize;
-  private final Function<PlainConsumer.Setup, PlainConsumer> protocol;
+  private final boolean isSdk;
 
   /** For each idle consumer, the numbers of its messages. */
   private final List<Set<Integer>> received = new ArrayList<>();
 
-  private final AtomicInteger failures = new AtomicInteger();
-  private volatile String lastFailure = "none";
+  private final Tally tally = new Tally();
+
+  /** The leader comes first. */
+  private final List<Node> brokers = new ArrayList<>();
+
   private int sent;
 
-  IdleRow(Trial trial, int fullSize, Function<PlainConsumer.Setup, PlainConsumer> protocol) {
+  IdleRow(Trial trial, int fullSize, boolean isSdk) {
     this.trial = trial;
+    this.card = trial.card();
     this.fullSize = fullSize;
-    this.protocol = protocol;
+    this.isSdk = isSdk;
   }
 
   void measure() {
+    brokers.add(trial.cluster().leader());
+    brokers.addAll(trial.cluster().followers());
     trial.createTopic(TOPIC, Duration.ZERO);
     sendToEachQueue();
-    try (var idle = new Consumers()) {
+    try (var idle = new PlainClients(tally)) {
       busyConsumer(Stage.EMPTY);
       rest();
       for (Stage stage : Stage.GROWN) {
         int size = trial.begin(stage, fullSize);
         grow(idle, size);
         busyConsumer(stage);
-        trial.reportCost("consumer_second", rest(), size * trial.plan().window().toSeconds());
+        trial.reportCost("consumer_second", rest(), size * trial.window().toSeconds());
       }
       trial.withFollowers("failover", this::failOver);
     }
   }
 
-  private void grow(Consumers idle, int size) {
+  private void grow(PlainClients idle, int size) {
     while (received.size() < size) {
       Set<Integer> numbers = ConcurrentHashMap.newKeySet();
-      idle.start("idle-" + received.size(), TOPIC, body -> numbers.add(Arrivals.numberOf(body)));
+      start(idle, "idle-" + received.size(), TOPIC, body -> numbers.add(Arrivals.numberOf(body)));
       received.add(numbers);
       boolean waits = received.size() % STARTED_TOGETHER == 0 || received.size() == size;
-      if (waits && !Waiting.until(trial.plan().patience(), () -> behind() == 0)) {
+      if (waits && !Waiting.until(trial.patience(), () -> behind() == 0)) {
         throw new ClusterFailure(
-            "%d of %d consumers did not get their first messages; last failure: %s"
-                .formatted(behind(), received.size(), lastFailure));
+            "%d of %d consumers did not get their first messages; failures: %s"
+                .formatted(behind(), received.size(), tally.failures()));
       }
     }
   }
@@ -80,25 +89,25 @@ final class IdleRow {
     trial.createTopic(topic, Duration.ZERO);
     var arrivals = new Arrivals();
     // With a loop of its own, it does not wait for the idle consumers of this program.
-    var busy = new Consumers();
-    busy.start(topic, topic, arrivals::add);
+    var busy = new PlainClients(tally);
+    start(busy, topic, topic, arrivals::add);
     try (var traffic = Traffic.start(trial, topic, Traffic.LIGHT, arrivals, busy::close)) {
-      Waiting.pause(trial.plan().window());
+      Waiting.pause(trial.window());
       arrivals.forgetDelays();
-      Waiting.pause(trial.plan().window());
+      Waiting.pause(trial.window());
       traffic.finish("busy_missing_messages");
     }
-    trial.report().add("busy_p99_millis", arrivals.delayMillis(99), Requirement.timesEmpty(3));
+    card.add("busy_p99_millis", arrivals.delayMillis(99), Requirement.timesEmpty(3));
   }
 
-  private Trial.Cost rest() {
-    failures.set(0);
-    Trial.Cost cost = trial.cost(() -> Waiting.pause(trial.plan().window()));
-    trial.report().add("idle_cores", cost.cores(), Requirement.atMost(0.5));
+  private Usage rest() {
+    long before = tally.failedCalls();
+    Usage cost = trial.cost(() -> Waiting.pause(trial.window()));
+    card.add("idle_cores", cost.cores(), Requirement.atMost(0.5));
     // A broker that refuses the consumers would look cheap.
-    trial.report().add("idle_failed_calls", failures.get(), Requirement.ZERO);
-    if (failures.get() > 0) {
-      System.err.println("last failure: " + lastFailure);
+    card.add("idle_failed_calls", (double) (tally.failedCalls() - before), Requirement.ZERO);
+    if (tally.failedCalls() > before) {
+      System.err.println("failures: " + tally.failures());
     }
     trial.reportMemory();
     return cost;
@@ -109,23 +118,19 @@ final class IdleRow {
     long killed = System.nanoTime();
     sendToEachQueue();
     double seconds = (System.nanoTime() - killed) / 1e9;
-    trial
-        .report()
-        .add(
-            "failover_seconds",
-            seconds + trial.secondsUntil(() -> behind() == 0),
-            Requirement.NONE);
-    trial.report().add("failover_lost_consumers", behind(), Requirement.ZERO);
+    card.add("failover_seconds", seconds + trial.secondsUntil(() -> behind() == 0));
+    card.add("failover_lost_consumers", behind(), Requirement.ZERO);
   }
 
   private void sendToEachQueue() {
     int first = sent;
     sent += Trial.QUEUES;
-    new Fill(
+    new Sends(
             number -> Traffic.message(TOPIC, first + number, Arrivals.LEAST_BODY_BYTES),
             Trial.QUEUES,
-            trial.plan().patience())
-        .send(trial.client(), Trial.QUEUES);
+            0,
+            trial.patience())
+        .fill(trial.client(), Trial.QUEUES);
   }
 
   /** The number of consumers that lack a message. */
@@ -133,35 +138,15 @@ final class IdleRow {
     return (int) received.stream().filter(numbers -> numbers.size() < sent).count();
   }
 
-  /** Consumers that share a thread. */
-  private final class Consumers implements AutoCloseable {
-    private final List<Node> brokers =
-        Stream.concat(Stream.of(trial.cluster().leader()), trial.cluster().followers().stream())
-            .toList();
-    private final EventLoopGroup loop =
-        new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-    private final List<PlainConsumer> started = new ArrayList<>();
-
-    void start(String group, String topic, Consumer<ByteBuffer> bodies) {
-      PlainConsumer consumer =
-          protocol.apply(
-              new PlainConsumer.Setup(loop.next(), brokers, group, topic, bodies, this::failed));
-      started.add(consumer);
-      loop.execute(consumer::start);
-    }
-
-    @Override
-    public void close() {
-      loop.shutdownGracefully(0, 0, TimeUnit.SECONDS)
-          .awaitUninterruptibly(trial.plan().patience().toMillis());
-      started.forEach(PlainConsumer::close);
-    }
-
-    private void failed(String reason) {
-      if (!loop.isShuttingDown()) {
-        lastFailure = reason;
-        failures.incrementAndGet();
-      }
-    }
+  /** Starts a consumer with a group of its own. */
+  private void start(
+      PlainClients clients, String group, String topic, Consumer<ByteBuffer> bodies) {
+    clients.start(
+        group,
+        brokers,
+        caller ->
+            isSdk
+                ? new SdkConsumer(caller, group, topic, true, bodies)
+                : new RemotingConsumer(caller, topic, Trial.QUEUES, bodies));
   }
 }

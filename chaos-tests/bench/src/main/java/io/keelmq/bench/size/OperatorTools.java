@@ -1,16 +1,15 @@
 package io.keelmq.bench.size;
 
 import com.google.gson.JsonElement;
-import com.google.gson.JsonParser;
+import com.google.gson.JsonObject;
+import io.keelmq.bench.load.JsonLines;
 import io.keelmq.client.doctor.OpsResponse;
 import io.keelmq.local.ClusterFailure;
-import io.keelmq.local.Waiting;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -28,7 +27,7 @@ record OperatorTools(Trial trial) {
     return OpsResponse.get(
             ops(),
             "/metrics",
-            trial.plan().patience(),
+            trial.patience(),
             line -> line.startsWith("keelmq_group_lag{") && line.contains(label))
         .filter(OpsResponse::isOk)
         .orElseThrow(() -> new ClusterFailure("the leader has not served its metrics"))
@@ -42,7 +41,7 @@ record OperatorTools(Trial trial) {
       var call =
           (HttpURLConnection)
               URI.create("http://" + ops() + "/console/api/activity").toURL().openConnection();
-      int millis = Math.toIntExact(trial.plan().patience().toMillis());
+      int millis = Math.toIntExact(trial.patience().toMillis());
       call.setConnectTimeout(millis);
       call.setReadTimeout(millis);
       call.setRequestProperty("X-KeelMQ-Session", "none");
@@ -50,11 +49,10 @@ record OperatorTools(Trial trial) {
       call.getOutputStream().write("{}".getBytes(StandardCharsets.UTF_8));
       try (var answer = call.getInputStream()) {
         trial
-            .report()
+            .card()
             .add(
                 "console_answer_bytes",
-                (double) answer.transferTo(OutputStream.nullOutputStream()),
-                Requirement.NONE);
+                (double) answer.transferTo(OutputStream.nullOutputStream()));
       }
     } catch (IOException e) {
       throw new ClusterFailure("the console has failed: " + e, e);
@@ -65,8 +63,7 @@ record OperatorTools(Trial trial) {
    * Runs the doctor of the servers' distribution, and prints its first findings to standard error.
    */
   int criticalFindings() {
-    List<JsonElement> findings =
-        JsonParser.parseString(doctor()).getAsJsonObject().getAsJsonArray("findings").asList();
+    List<JsonElement> findings = doctor().getAsJsonArray("findings").asList();
     findings.stream()
         .limit(SHOWN_FINDINGS)
         .forEach(finding -> System.err.println("doctor: " + finding));
@@ -78,12 +75,11 @@ record OperatorTools(Trial trial) {
             .count();
   }
 
-  private String doctor() {
-    Path output = trial.cluster().dir().resolve("doctor.json");
-    Path home = trial.plan().servers().home();
+  private JsonObject doctor() {
+    Path home = trial.servers().home();
     var command =
         new ProcessBuilder(
-            home.resolve("bin/keelmq").toString(),
+            home + "/bin/keelmq",
             "doctor",
             "--endpoints",
             trial.cluster().endpoints(),
@@ -91,23 +87,16 @@ record OperatorTools(Trial trial) {
             "json");
     command.environment().put("KEELMQ_HOME", home.toString());
     try {
-      Process doctor =
-          command
-              .redirectOutput(output.toFile())
-              .redirectError(ProcessBuilder.Redirect.INHERIT)
-              .start();
-      try {
-        Waiting.require(
-            trial.plan().patience(), () -> !doctor.isAlive(), "the doctor has not ended");
-      } finally {
-        doctor.destroy();
-      }
-      String result = Files.readString(output);
-      if (!result.contains("\"findings\"")) {
-        throw new ClusterFailure(
-            "the doctor has ended with exit code " + doctor.exitValue() + " and no result");
-      }
-      return result;
+      JsonLines result = JsonLines.of(command, trial.patience());
+      return result.lines().stream()
+          .filter(line -> line.has("findings"))
+          .findAny()
+          .orElseThrow(
+              () ->
+                  new ClusterFailure(
+                      "the doctor has ended with exit code "
+                          + result.exitCode()
+                          + " and no result"));
     } catch (IOException e) {
       throw new ClusterFailure("cannot run the doctor: " + e, e);
     }

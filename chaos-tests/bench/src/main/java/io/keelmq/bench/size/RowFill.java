@@ -2,10 +2,10 @@ package io.keelmq.bench.size;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.grpc.stub.StreamObserver;
+import io.grpc.StatusException;
 import io.keelmq.bench.load.Connections;
 import io.keelmq.local.ClusterFailure;
-import io.keelmq.local.Node;
+import io.keelmq.local.LocalCluster;
 import io.keelmq.v1.Batch;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Message;
@@ -18,22 +18,17 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.UUID;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.TimeoutException;
 import java.util.function.LongFunction;
-import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
  * Stores messages with a row each, as single sends do, but in full batches on a plain Publish
  * stream. The client library would join the messages of a queue into one run. The broker joins only
- * neighbours, so consecutive runs must go to different queues.
- *
- * <p>An instance is one stream; gRPC's thread passes the receipts to it.
+ * neighbours, so consecutive runs must go to different queues. Owned by one thread.
  */
-final class RowFill implements StreamObserver<PublishResponse> {
+final class RowFill {
 
   private static final int RUNS_PER_BATCH = 1_024;
   private static final int BATCHES_IN_FLIGHT = 4;
@@ -41,18 +36,17 @@ final class RowFill implements StreamObserver<PublishResponse> {
   /** A long fill outlasts elections. */
   private static final int MAX_STREAMS = 10;
 
-  private final String producerId;
-  private final AtomicLong storedBatches;
-  private final Node broker;
-  private final Duration patience;
-  private final Semaphore slots = new Semaphore(0);
-  private final AtomicReference<String> failure = new AtomicReference<>();
+  private final String producerId = UUID.randomUUID().toString();
+  private final long from;
+  private final long to;
+  private final LongFunction<Run.Builder> runs;
+  private long storedBatches;
 
-  private RowFill(Node broker, Duration patience, String producerId, long storedBatches) {
-    this.producerId = producerId;
-    this.storedBatches = new AtomicLong(storedBatches);
-    this.broker = broker;
-    this.patience = patience;
+  /** For the runs with the numbers {@code from} (inclusive) to {@code to} (exclusive). */
+  RowFill(long from, long to, LongFunction<Run.Builder> runs) {
+    this.from = from;
+    this.to = to;
+    this.runs = runs;
   }
 
   /** A run of one message. Consecutive numbers go to the queues in turn. */
@@ -80,88 +74,57 @@ final class RowFill implements StreamObserver<PublishResponse> {
    *
    * @param patience for each receipt
    */
-  static void send(
-      Supplier<Node> leader,
-      Duration patience,
-      long from,
-      long to,
-      LongFunction<Run.Builder> runs) {
-    String producerId = UUID.randomUUID().toString();
-    long storedBatches = 0;
-    for (int streams = 1; ; streams++) {
-      var fill = new RowFill(leader.get(), patience, producerId, storedBatches);
+  void send(LocalCluster cluster, Duration patience) {
+    for (int streams = 1; streams <= MAX_STREAMS; streams++) {
+      ManagedChannel channel = Connections.to(cluster.leader());
       try {
-        fill.sendRest(from, to, runs);
+        sendRest(channel, patience.toSeconds());
         return;
-      } catch (ClusterFailure e) {
-        if (streams == MAX_STREAMS) {
-          throw e;
-        }
-        System.err.println(e.getMessage() + "; trying again");
-        storedBatches = fill.storedBatches.get();
+      } catch (StatusException | TimeoutException | IOException e) {
+        System.err.println("the fill was interrupted after " + storedBatches + " batches: " + e);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new ClusterFailure("interrupted", e);
+      } finally {
+        channel.shutdownNow();
+      }
+    }
+    throw new ClusterFailure("the fill has failed " + MAX_STREAMS + " times");
+  }
+
+  private void sendRest(ManagedChannel channel, long patienceSeconds)
+      throws StatusException, TimeoutException, IOException, InterruptedException {
+    var stream = StreamsGrpc.newBlockingV2Stub(channel).publish();
+    var open = OpenProducer.newBuilder().setProducerId(producerId).setEpoch(1).setTakesBusy(true);
+    stream.write(
+        PublishRequest.newBuilder().setOpen(open).build(), patienceSeconds, TimeUnit.SECONDS);
+    long sentBatches = storedBatches;
+    while (first(storedBatches) < to) {
+      PublishResponse response = stream.read(patienceSeconds, TimeUnit.SECONDS);
+      if (response == null) {
+        throw new IOException("the broker has closed the stream");
+      } else if (response.hasReceipt() && response.getReceipt().getCode() != Code.OK) {
+        throw new IOException(response.getReceipt().getMessage());
+      } else if (response.hasReceipt()) {
+        storedBatches = response.getReceipt().getSequence();
+      } else if (!response.hasOpened()) {
+        continue;
+      }
+      while (sentBatches < storedBatches + BATCHES_IN_FLIGHT && first(sentBatches) < to) {
+        stream.write(batch(sentBatches++), patienceSeconds, TimeUnit.SECONDS);
       }
     }
   }
 
-  private void sendRest(long from, long to, LongFunction<Run.Builder> runs) {
-    ManagedChannel channel = Connections.to(broker);
-    try {
-      StreamObserver<PublishRequest> requests = StreamsGrpc.newStub(channel).publish(this);
-      var open = OpenProducer.newBuilder().setProducerId(producerId).setEpoch(1).setTakesBusy(true);
-      requests.onNext(PublishRequest.newBuilder().setOpen(open).build());
-      long sequence = storedBatches.get();
-      for (long first = from + sequence * RUNS_PER_BATCH; first < to; first += RUNS_PER_BATCH) {
-        var batch = Batch.newBuilder().setSequence(++sequence);
-        LongStream.range(first, Math.min(to, first + RUNS_PER_BATCH))
-            .mapToObj(runs)
-            .forEach(batch::addRuns);
-        acquire(1, first);
-        requests.onNext(PublishRequest.newBuilder().setBatch(batch).build());
-      }
-      acquire(BATCHES_IN_FLIGHT, to);
-    } finally {
-      channel.shutdownNow();
-    }
+  private PublishRequest batch(long index) {
+    var batch = Batch.newBuilder().setSequence(index + 1);
+    LongStream.range(first(index), Math.min(to, first(index + 1)))
+        .mapToObj(runs)
+        .forEach(batch::addRuns);
+    return PublishRequest.newBuilder().setBatch(batch).build();
   }
 
-  @Override
-  public void onNext(PublishResponse response) {
-    if (response.hasOpened()) {
-      slots.release(BATCHES_IN_FLIGHT);
-    } else if (response.hasReceipt() && response.getReceipt().getCode() == Code.OK) {
-      storedBatches.set(response.getReceipt().getSequence());
-      slots.release();
-    } else if (response.hasReceipt()) {
-      fail(response.getReceipt().getMessage());
-    }
-  }
-
-  @Override
-  public void onError(Throwable cause) {
-    fail(cause.toString());
-  }
-
-  @Override
-  public void onCompleted() {
-    fail("the broker has closed the stream");
-  }
-
-  private void fail(String reason) {
-    failure.compareAndSet(null, reason);
-    slots.release(BATCHES_IN_FLIGHT);
-  }
-
-  private void acquire(int batches, long number) {
-    try {
-      if (!slots.tryAcquire(batches, patience.toNanos(), TimeUnit.NANOSECONDS)) {
-        fail("no receipt came in time");
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      fail("interrupted");
-    }
-    if (failure.get() != null) {
-      throw new ClusterFailure("the fill ended before message " + number + ": " + failure.get());
-    }
+  private long first(long batchIndex) {
+    return from + batchIndex * RUNS_PER_BATCH;
   }
 }

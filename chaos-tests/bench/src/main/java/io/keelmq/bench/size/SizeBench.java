@@ -1,14 +1,11 @@
 package io.keelmq.bench.size;
 
-import io.keelmq.bench.load.ClusterBench;
-import io.keelmq.client.KeelClient;
+import io.keelmq.bench.load.Arguments;
+import io.keelmq.bench.load.Scorecard;
+import io.keelmq.bench.load.Testbed;
 import io.keelmq.local.ClusterFailure;
-import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
-import io.keelmq.local.LocalCluster;
-import io.keelmq.local.Node;
 import io.keelmq.local.ProcessStatus;
-import io.keelmq.local.ScratchCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -32,9 +29,6 @@ import picocli.CommandLine.Option;
     description =
         "Costs of a large cluster against those at a tenth of its size, and which requirements it meets.")
 public final class SizeBench implements Callable<Integer> {
-
-  /** Of each server, after a row has failed. */
-  private static final int LOG_LINES = 10;
 
   enum Row {
     STORED,
@@ -92,33 +86,39 @@ public final class SizeBench implements Callable<Integer> {
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
       description = "table, or json: a line for each figure.")
-  SizeReport.Format format = SizeReport.Format.TABLE;
+  Scorecard.Format format = Scorecard.Format.TABLE;
 
   @Override
   public Integer call() {
-    require(scale > 0 && scale <= 1, "--scale must be above 0, and at most 1");
-    require(Set.of(1, 3, 5).contains(brokers), "--brokers must be 1, 3 or 5");
-    require(seconds > 0 && waitSeconds > 0, "--seconds and --wait must be 1 or more");
-    require(
+    Arguments.require(scale > 0 && scale <= 1, "--scale must be above 0, and at most 1");
+    Arguments.require(Set.of(1, 3, 5).contains(brokers), "--brokers must be 1, 3 or 5");
+    Arguments.require(seconds > 0 && waitSeconds > 0, "--seconds and --wait must be 1 or more");
+    Arguments.require(
         ProcessStatus.bytesRead(ProcessHandle.current().pid()).isPresent(),
         "size needs Linux, with /proc/PID/io");
-    var plan =
-        new Trial.Plan(
-            servers.map(Distribution::at).orElseGet(Distribution::find),
-            scale,
-            Duration.ofSeconds(seconds),
-            Duration.ofSeconds(waitSeconds));
-    var report = new SizeReport(format, System.out::println);
+    Distribution home = servers.map(Distribution::at).orElseGet(Distribution::find);
+    Duration patience = Duration.ofSeconds(waitSeconds);
+    var card = new Scorecard(format, System.out::println);
     for (Row row : rows) {
-      report.beginRow(row.toString());
-      try (var scratch = ScratchCluster.create(standard -> options(standard, plan, row))) {
-        measure(row, scratch.cluster(), plan, report);
+      card.beginRow(row.toString());
+      try (var bed =
+          Testbed.create(
+              home, options -> options.withBrokers(brokers).withBrokerSettings(settings(row)))) {
+        try {
+          bed.start(1, patience);
+          measure(row, new Trial(bed, home, scale, Duration.ofSeconds(seconds), patience, card));
+        } catch (RuntimeException e) {
+          // A cluster that breaks at its size is a result, and the other rows still run.
+          card.fail(
+              "remaining_figures", e instanceof ClusterFailure ? e.getMessage() : e.toString());
+          System.err.println("the logs of the row are in " + bed.keepLogs(Optional.empty()));
+        }
       }
     }
-    return report.allMet() ? 0 : 1;
+    return card.allMet() ? 0 : 1;
   }
 
-  private ClusterOptions options(ClusterOptions standard, Trial.Plan plan, Row row) {
+  private Map<String, String> settings(Row row) {
     var all =
         new HashMap<String, String>(
             switch (row) {
@@ -128,55 +128,18 @@ public final class SizeBench implements Callable<Integer> {
             });
     all.put("memory", Trial.MEMORY_MIB + "MiB");
     all.putAll(settings);
-    return new ClusterOptions(
-        standard.dir(),
-        plan.servers(),
-        brokers,
-        1,
-        standard.ports(),
-        all,
-        List.of(),
-        Map.of(),
-        Optional.empty());
-  }
-
-  private static void measure(Row row, LocalCluster cluster, Trial.Plan plan, SizeReport report) {
-    try {
-      cluster.start(plan.patience());
-      ClusterBench.awaitNewestLevel(cluster);
-      try (var client =
-          KeelClient.builder()
-              .endpoints(cluster.endpoints())
-              .callTimeout(plan.patience())
-              .build()) {
-        measure(row, new Trial(plan, cluster, client, report));
-      }
-    } catch (RuntimeException e) {
-      // A cluster that breaks at its size is a result, and the other rows still run.
-      report.fail(e instanceof ClusterFailure ? e.getMessage() : e.toString());
-      for (Node node : cluster.nodes()) {
-        cluster.tail(node, LOG_LINES).forEach(line -> System.err.println(node.id() + ": " + line));
-      }
-    } finally {
-      cluster.killEverything();
-    }
+    return all;
   }
 
   private static void measure(Row row, Trial trial) {
     switch (row) {
       case STORED -> new StoredRow(trial).measure();
       case DELAYED -> new DelayedRow(trial).measure();
-      case IDLE_REMOTING -> new IdleRow(trial, 5_000, RemotingConsumer::new).measure();
-      case IDLE_SDK -> new IdleRow(trial, 2_000, SdkConsumer::new).measure();
+      case IDLE_REMOTING -> new IdleRow(trial, 5_000, false).measure();
+      case IDLE_SDK -> new IdleRow(trial, 2_000, true).measure();
       case TOPICS -> new TopicsRow(trial).measure();
       case BACKLOG -> new BacklogRow(trial).measure();
       case STEADY -> new SteadyRow(trial).measure();
-    }
-  }
-
-  private static void require(boolean condition, String otherwise) {
-    if (!condition) {
-      throw new ClusterFailure(ClusterFailure.Kind.USAGE, otherwise);
     }
   }
 }

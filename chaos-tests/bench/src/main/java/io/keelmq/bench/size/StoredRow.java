@@ -1,16 +1,20 @@
 package io.keelmq.bench.size;
 
-import io.keelmq.bench.load.ClusterBench;
-import io.keelmq.bench.load.Fill;
+import io.keelmq.bench.load.Arrivals;
+import io.keelmq.bench.load.Requirement;
+import io.keelmq.bench.load.Scorecard;
+import io.keelmq.bench.load.Sends;
+import io.keelmq.bench.load.Stage;
+import io.keelmq.bench.load.Usage;
 import io.keelmq.local.DiskUse;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
-import io.keelmq.local.ProcessStatus;
 import io.keelmq.local.ReplicaConnection;
 import io.keelmq.local.Waiting;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -33,10 +37,12 @@ final class StoredRow {
   private static final Traffic.Load DURING_REBUILD = new Traffic.Load(1_000, 1_000, 100);
 
   private final Trial trial;
+  private final Scorecard card;
   private final LocalCluster cluster;
 
   StoredRow(Trial trial) {
     this.trial = trial;
+    this.card = trial.card();
     this.cluster = trial.cluster();
   }
 
@@ -61,27 +67,17 @@ final class StoredRow {
 
   private void restart() {
     Node broker = cluster.followers().stream().findFirst().orElseGet(cluster::leader);
-    trial
-        .report()
-        .add(
-            "restart_seconds",
-            ClusterBench.restart(cluster, broker, cluster::kill) / 1e3,
-            Requirement.timesEmpty(2));
-    trial
-        .report()
-        .add("restart_cpu_seconds", cluster.cpuTime(broker).toMillis() / 1e3, Requirement.NONE);
-    trial
-        .report()
-        .add(
-            "restart_read_bytes",
-            (double) ProcessStatus.bytesRead(cluster.pid(broker)).orElseThrow(),
-            Requirement.NONE);
+    cluster.kill(broker);
+    card.add("restart_seconds", trial.bed().restart(broker), Requirement.timesEmpty(2));
+    Usage used = Usage.of(List.of(cluster.pid(broker)));
+    card.add("restart_cpu_seconds", used.cpuSeconds());
+    card.add("restart_read_bytes", (double) used.bytesRead());
   }
 
   private void work(Stage stage) {
     try (var traffic = Traffic.start(trial, "work-" + stage, SHORT_RETENTION, WORK)) {
-      Waiting.pause(trial.plan().window());
-      traffic.reportCost(() -> Waiting.pause(trial.plan().window()));
+      Waiting.pause(trial.window());
+      traffic.reportCost(() -> Waiting.pause(trial.window()));
       traffic.finish("missing_messages");
     }
     trial.reportMemory();
@@ -90,11 +86,11 @@ final class StoredRow {
   /** Writes two segments' worth, and returns a log index in a segment that has no other topic. */
   private long writeOld(String topic) {
     trial.createTopic(topic, Duration.ZERO);
-    var fill = new Fill(topic, new byte[OLD_BODY_BYTES], 64, trial.plan().patience());
-    fill.send(trial.client(), SEGMENT_BYTES / OLD_BODY_BYTES);
+    var sends = new Sends(topic, new byte[OLD_BODY_BYTES], 64);
+    sends.fill(trial.client(), SEGMENT_BYTES / OLD_BODY_BYTES);
     try (var leader = new ReplicaConnection(cluster.leader())) {
       long index = leader.status().getAppliedIndex();
-      fill.send(trial.client(), SEGMENT_BYTES / OLD_BODY_BYTES);
+      sends.fill(trial.client(), SEGMENT_BYTES / OLD_BODY_BYTES);
       return index;
     }
   }
@@ -106,34 +102,24 @@ final class StoredRow {
         trial.cost(() -> trial.fill(from, to, number -> RowFill.run(TOPIC, number, body))),
         to - from);
     trial.settle();
-    trial.report().add("disk_mib", trial.diskMib(), Requirement.NONE);
-    trial
-        .report()
-        .add(
-            "row_file_bytes_per_message",
-            OpsProbe.metric(cluster.leader(), "keelmq_store_file_bytes") / to,
-            Requirement.NONE);
+    card.add("disk_mib", trial.diskMib());
+    card.add(
+        "row_file_bytes_per_message",
+        OpsProbe.metric(cluster.leader(), "keelmq_store_file_bytes") / to);
   }
 
   private void expire(String topic, long index) {
     if (!isOnDisk(index)) {
-      trial
-          .report()
-          .skip(
-              "space_freed_seconds",
-              "the store is so small that its oldest messages were relocated");
+      card.skip(
+          "space_freed_seconds", "the store is so small that its oldest messages were relocated");
       return;
     }
     trial
         .client()
         .admin()
         .alterTopic(topic, OptionalInt.empty(), Optional.of(Duration.ofSeconds(1)));
-    trial
-        .report()
-        .add(
-            "space_freed_seconds",
-            trial.secondsUntil(() -> !isOnDisk(index)),
-            Requirement.atMost(30));
+    card.add(
+        "space_freed_seconds", trial.secondsUntil(() -> !isOnDisk(index)), Requirement.atMost(30));
   }
 
   /** Whether any broker has a segment up to this index, in its log or linked into a snapshot. */
@@ -150,8 +136,8 @@ final class StoredRow {
     try (var traffic = Traffic.start(trial, "rebuild-" + stage, Duration.ZERO, DURING_REBUILD)) {
       long began = System.nanoTime();
       cluster.wipe(follower, Duration.ZERO);
-      cluster.awaitVoter(follower, trial.plan().patience());
-      trial.report().add("rebuild_seconds", (System.nanoTime() - began) / 1e9, Requirement.NONE);
+      cluster.awaitVoter(follower, trial.patience());
+      card.add("rebuild_seconds", (System.nanoTime() - began) / 1e9);
       traffic.finish("rebuild_missing_messages");
     }
   }

@@ -2,6 +2,10 @@ package io.keelmq.bench.size;
 
 import io.grpc.ManagedChannel;
 import io.keelmq.bench.load.Connections;
+import io.keelmq.bench.load.Requirement;
+import io.keelmq.bench.load.Scorecard;
+import io.keelmq.bench.load.Stage;
+import io.keelmq.bench.load.Usage;
 import io.keelmq.client.Admin;
 import io.keelmq.local.Waiting;
 import io.keelmq.local.wire.SdkCalls;
@@ -35,10 +39,12 @@ final class TopicsRow {
   private static final Duration SCRAPE_PAUSE = Duration.ofSeconds(1);
 
   private final Trial trial;
+  private final Scorecard card;
   private final Admin admin;
 
   TopicsRow(Trial trial) {
     this.trial = trial;
+    this.card = trial.card();
     this.admin = trial.client().admin();
   }
 
@@ -52,19 +58,16 @@ final class TopicsRow {
       retention(from, size);
       List<String> sample = sample(0, size);
       trial.reportCost("route", trial.cost(() -> routes("missing_routes", sample)), sample.size());
-      Trial.Cost idle = trial.cost(() -> Waiting.pause(trial.plan().window()));
-      trial.report().add("idle_cores", idle.cores(), Requirement.NONE);
-      trial.reportCost("topic_second", idle, size * trial.plan().window().toSeconds());
+      Usage idle = trial.cost(() -> Waiting.pause(trial.window()));
+      card.add("idle_cores", idle.cores());
+      trial.reportCost("topic_second", idle, size * trial.window().toSeconds());
       var tools = new OperatorTools(trial);
       tool("metrics", size, () -> metrics(tools, size));
       tool("console", size, tools::openConsole);
       tool(
           "doctor",
           size,
-          () ->
-              trial
-                  .report()
-                  .add("doctor_critical_findings", tools.criticalFindings(), Requirement.ZERO));
+          () -> card.add("doctor_critical_findings", tools.criticalFindings(), Requirement.ZERO));
       trial.reportMemory();
     }
     List<String> sample = sample(0, created);
@@ -114,8 +117,8 @@ final class TopicsRow {
               return untrimmed.isEmpty();
             });
     untrimmed.removeIf(this::isTrimmed);
-    trial.report().add("retention_seconds", seconds, Requirement.NONE);
-    trial.report().add("untrimmed_topics", untrimmed.size(), Requirement.ZERO);
+    card.add("retention_seconds", seconds);
+    card.add("untrimmed_topics", untrimmed.size(), Requirement.ZERO);
   }
 
   private boolean isTrimmed(String topic) {
@@ -129,46 +132,40 @@ final class TopicsRow {
           topics.stream()
               .filter(
                   topic ->
-                      SdkCalls.queryRoute(channel, topic, trial.plan().patience()).getCode()
-                          != Code.OK)
+                      SdkCalls.queryRoute(channel, topic, trial.patience()).getCode() != Code.OK)
               .count();
-      trial.report().add(figure, (double) missing, Requirement.ZERO);
+      card.add(figure, (double) missing, Requirement.ZERO);
     } finally {
       channel.shutdownNow();
     }
   }
 
   private void tool(String name, int topics, Runnable use) {
-    Trial.Cost cost = trial.cost(use);
-    trial.report().add(name + "_seconds", cost.seconds(), Requirement.NONE);
+    Usage cost = trial.cost(use);
+    card.add(name + "_seconds", cost.seconds());
     trial.reportCost(name + "_per_topic", cost, topics);
   }
 
   /** A scrape can show an earlier count, so it is repeated for one window. */
   private void metrics(OperatorTools tools, int groups) {
-    long endNanos = System.nanoTime() + trial.plan().window().toNanos();
+    long endNanos = System.nanoTime() + trial.window().toNanos();
     int shown = tools.groupsWithLag(PREFIX);
     while (shown < groups && System.nanoTime() - endNanos < 0) {
       Waiting.pause(SCRAPE_PAUSE);
       shown = tools.groupsWithLag(PREFIX);
     }
-    trial.report().add("metrics_missing_groups", groups - shown, Requirement.ZERO);
+    card.add("metrics_missing_groups", groups - shown, Requirement.ZERO);
   }
 
   private void failOver(List<String> sample) {
     try (var traffic = Traffic.start(trial, "failover", Duration.ZERO, Traffic.LIGHT)) {
       Waiting.require(
-          trial.plan().patience(), () -> traffic.arrivals().missing(1) == 0, "no message arrived");
+          trial.patience(), () -> traffic.arrivals().missing(1) == 0, "no message arrived");
       traffic.arrivals().forgetDelays();
       trial.cluster().kill(trial.cluster().leader());
-      Waiting.pause(trial.plan().window());
+      Waiting.pause(trial.window());
       traffic.finish("failover_missing_messages");
-      trial
-          .report()
-          .add(
-              "failover_longest_delay_millis",
-              traffic.arrivals().delayMillis(100),
-              Requirement.NONE);
+      card.add("failover_longest_delay_millis", traffic.arrivals().delayMillis(100));
     }
     routes("failover_missing_routes", sample);
   }

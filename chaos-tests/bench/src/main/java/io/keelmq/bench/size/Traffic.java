@@ -1,15 +1,16 @@
 package io.keelmq.bench.size;
 
+import io.keelmq.bench.load.Arrivals;
+import io.keelmq.bench.load.Requirement;
+import io.keelmq.bench.load.Sends;
+import io.keelmq.bench.load.Usage;
 import io.keelmq.client.Consumer;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Verdict;
 import io.keelmq.client.cli.bench.LoadRun;
-import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Waiting;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
-import java.util.Objects;
 import java.util.function.LongFunction;
 
 /** A producer of numbered messages, and the record of their arrivals. Owned by one thread. */
@@ -24,12 +25,15 @@ final class Traffic implements AutoCloseable {
 
   private final Trial trial;
   private final Arrivals arrivals;
+  private final Sends sends;
   private final LoadRun run;
   private final Runnable closeConsumer;
 
-  private Traffic(Trial trial, Arrivals arrivals, LoadRun run, Runnable closeConsumer) {
+  private Traffic(
+      Trial trial, Arrivals arrivals, Sends sends, LoadRun run, Runnable closeConsumer) {
     this.trial = trial;
     this.arrivals = arrivals;
+    this.sends = sends;
     this.run = run;
     this.closeConsumer = closeConsumer;
   }
@@ -45,14 +49,8 @@ final class Traffic implements AutoCloseable {
   static Traffic start(
       Trial trial, String topic, Load load, Arrivals arrivals, Runnable closeConsumer) {
     LongFunction<OutgoingMessage> messages = number -> message(topic, number, load.bodyBytes());
-    Duration patience = trial.plan().patience();
-    var run =
-        new LoadRun(
-            new LoadRun.Settings(
-                producer -> messages, load.inFlight(), load.perSecond(), 1, Duration.ZERO),
-            List.of(trial.client().producer().deliveryTimeout(patience).maxBlock(patience).open()));
-    run.start(Integer.MAX_VALUE);
-    return new Traffic(trial, arrivals, run, closeConsumer);
+    var sends = new Sends(messages, load.inFlight(), load.perSecond(), trial.patience());
+    return new Traffic(trial, arrivals, sends, sends.start(trial.client()), closeConsumer);
   }
 
   /** A message that is due now. Consecutive numbers go to the queues in turn. */
@@ -86,23 +84,18 @@ final class Traffic implements AutoCloseable {
    */
   void reportCost(Runnable waiting) {
     long before = run.acknowledged();
-    Trial.Cost cost = trial.cost(waiting);
+    Usage cost = trial.cost(waiting);
     long messages = run.acknowledged() - before;
-    trial.report().add("messages_per_second", messages / cost.seconds(), Requirement.NONE);
+    trial.card().add("messages_per_second", messages / cost.seconds());
     trial.reportCost("message", cost, messages);
   }
 
   /** Stops sending, waits for the last messages, and reports how many have not arrived. */
   void finish(String figure) {
-    if (!run.drain(trial.plan().patience().toNanos())
-        || run.firstFailure() != null
-        || run.acknowledged() == 0) {
-      throw new ClusterFailure(
-          "a send has failed: " + Objects.toString(run.firstFailure(), "no answer"));
-    }
+    sends.finish(run);
     int sent = Math.toIntExact(run.acknowledged());
-    Waiting.until(trial.plan().patience(), () -> arrivals.missing(sent) == 0);
-    trial.report().add(figure, arrivals.missing(sent), Requirement.ZERO);
+    Waiting.until(trial.patience(), () -> arrivals.missing(sent) == 0);
+    trial.card().add(figure, arrivals.missing(sent), Requirement.ZERO);
   }
 
   @Override

@@ -1,5 +1,10 @@
 package io.keelmq.bench.size;
 
+import io.keelmq.bench.load.Requirement;
+import io.keelmq.bench.load.Scorecard;
+import io.keelmq.bench.load.Stage;
+import io.keelmq.bench.load.Testbed;
+import io.keelmq.bench.load.Usage;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.Reader;
@@ -8,44 +13,47 @@ import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.DiskUse;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.Node;
 import io.keelmq.local.ProcessStatus;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.Run;
 import io.keelmq.v1.TopicType;
 import java.time.Duration;
-import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
-import java.util.stream.LongStream;
 
-/** The cluster of one row, and the ways to measure it. Owned by one thread. */
-record Trial(Plan plan, LocalCluster cluster, KeelClient client, SizeReport report) {
+/**
+ * The cluster of one row, and the ways to measure it. Owned by one thread.
+ *
+ * @param scale multiplies all sizes
+ * @param window the length of a measurement, and of its warm-up
+ * @param patience the longest wait for one result
+ */
+record Trial(
+    Testbed bed,
+    Distribution servers,
+    double scale,
+    Duration window,
+    Duration patience,
+    Scorecard card) {
 
   static final int MEMORY_MIB = 2_048;
   static final int QUEUES = 8;
 
   private static final double QUIET_CORES_PER_BROKER = 0.1;
 
-  /**
-   * @param window the length of a measurement, and of its warm-up
-   * @param patience the longest wait for one result
-   */
-  record Plan(Distribution servers, double scale, Duration window, Duration patience) {}
+  LocalCluster cluster() {
+    return bed.cluster();
+  }
 
-  /** What all servers together have used in some time. */
-  record Cost(double seconds, double cpuSeconds, long bytesRead) {
-    double cores() {
-      return cpuSeconds / seconds;
-    }
+  KeelClient client() {
+    return bed.client();
   }
 
   /** Begins a stage, and returns its size. */
   int begin(Stage stage, int fullSize) {
-    int size = (int) Math.max(1, Math.round(fullSize * plan.scale() * stage.share));
-    report.beginStage(stage, size);
+    int size = (int) Math.max(1, Math.round(fullSize * scale * stage.share));
+    card.beginStage(stage, size);
     return size;
   }
 
@@ -53,81 +61,72 @@ record Trial(Plan plan, LocalCluster cluster, KeelClient client, SizeReport repo
    * @param retention zero for no limit
    */
   void createTopic(String topic, Duration retention) {
-    client.admin().createTopic(topic, TopicType.MIXED, QUEUES, retention);
+    client().admin().createTopic(topic, TopicType.MIXED, QUEUES, retention);
   }
 
   /** Stores the runs with the numbers {@code from} (inclusive) to {@code to} (exclusive). */
   void fill(long from, long to, LongFunction<Run.Builder> runs) {
-    RowFill.send(cluster::leader, plan.patience(), from, to, runs);
+    new RowFill(from, to, runs).send(cluster(), patience);
   }
 
   /** No server may restart during the work. */
-  Cost cost(Runnable work) {
-    Cost before = used();
-    work.run();
-    Cost after = used();
-    return new Cost(
-        after.seconds - before.seconds,
-        after.cpuSeconds - before.cpuSeconds,
-        after.bytesRead - before.bytesRead);
+  Usage cost(Runnable work) {
+    return bed.usage(cluster().nodes(), work);
   }
 
   /** Reports the cost of one item, which must not grow. */
-  void reportCost(String item, Cost cost, long items) {
-    report.add(item + "_cpu_micros", cost.cpuSeconds * 1e6 / items, Requirement.SAME_COST);
-    report.add(item + "_read_bytes", (double) cost.bytesRead / items, Requirement.SAME_READS);
+  void reportCost(String item, Usage cost, long items) {
+    card.add(item + "_cpu_micros", cost.cpuSeconds() * 1e6 / items, Requirement.SAME_COST);
+    card.add(item + "_read_bytes", (double) cost.bytesRead() / items, Requirement.SAME_READS);
   }
 
   void reportMemory() {
-    report.add("memory_mib", memoryMib(), Requirement.atMost(MEMORY_MIB));
+    card.add("memory_mib", memoryMib(), Requirement.atMost(MEMORY_MIB));
   }
 
-  /** Of the largest broker. Mapped files do not count, because the kernel can drop their pages. */
+  /**
+   * The memory of the largest broker. Mapped files do not count, because the kernel can drop their
+   * pages.
+   */
   double memoryMib() {
-    return most(pid -> ProcessStatus.field(pid, "RssAnon")) / 1_024.0;
+    return bed.ofBrokers(pid -> ProcessStatus.field(pid, "RssAnon")).getMax() / 1_024.0;
   }
 
-  /** Of the largest data folder. */
+  /** The size of the largest data folder. */
   double diskMib() {
-    return cluster.brokers().stream()
-        .mapToDouble(broker -> DiskUse.of(cluster.dataDir(broker)).folderBytes() / 1_048_576.0)
+    return cluster().brokers().stream()
+        .mapToDouble(broker -> DiskUse.of(cluster().dataDir(broker)).folderBytes() / 1_048_576.0)
         .max()
         .orElseThrow();
   }
 
-  /** The highest figure of the brokers' processes. */
-  long most(LongFunction<OptionalLong> ofPid) {
-    return each(cluster.brokers(), ofPid).max().orElseThrow();
-  }
-
   /** Gives the compactions after a fill one window to end. */
   void settle() {
-    double quiet = QUIET_CORES_PER_BROKER * cluster.brokers().size();
-    Waiting.until(
-        plan.window(), () -> cost(() -> Waiting.pause(Duration.ofSeconds(1))).cores() < quiet);
+    double quiet = QUIET_CORES_PER_BROKER * cluster().brokers().size();
+    Waiting.until(window, () -> cost(() -> Waiting.pause(Duration.ofSeconds(1))).cores() < quiet);
   }
 
   /** Infinite if the condition does not become true in time. */
   double secondsUntil(BooleanSupplier condition) {
     long began = System.nanoTime();
-    return Waiting.until(plan.patience(), condition)
+    return Waiting.until(patience, condition)
         ? (System.nanoTime() - began) / 1e9
         : Double.POSITIVE_INFINITY;
   }
 
   /** Runs a step that needs several brokers, or reports it as skipped. */
   void withFollowers(String name, Runnable step) {
-    if (cluster.brokers().size() > 1) {
+    if (cluster().brokers().size() > 1) {
       step.run();
     } else {
-      report.skip(name, "needs 3 brokers");
+      card.skip(name, "needs 3 brokers");
     }
   }
 
   /** Reads a topic to its end. */
   void read(String topic, StartAt from, Consumer<ReadMessage> sink) {
-    try (Reader reader = client.reader(topic).from(from).follow(false).open()) {
-      long endNanos = System.nanoTime() + plan.patience().toNanos();
+    try (Reader reader = client().reader(topic).from(from).follow(false).open()) {
+      long endNanos = System.nanoTime() + patience.toNanos();
       while (!reader.atEnd()) {
         if (System.nanoTime() - endNanos > 0) {
           throw new ClusterFailure("topic " + topic + " was not read to its end in time");
@@ -135,21 +134,5 @@ record Trial(Plan plan, LocalCluster cluster, KeelClient client, SizeReport repo
         reader.poll(Duration.ofSeconds(1)).forEach(sink);
       }
     }
-  }
-
-  private Cost used() {
-    long bytesRead = each(cluster.nodes(), ProcessStatus::bytesRead).sum();
-    long cpuMillis =
-        cluster.nodes().stream().map(cluster::cpuTime).mapToLong(Duration::toMillis).sum();
-    return new Cost(System.nanoTime() / 1e9, cpuMillis / 1e3, bytesRead);
-  }
-
-  private LongStream each(List<Node> nodes, LongFunction<OptionalLong> ofPid) {
-    return nodes.stream()
-        .mapToLong(
-            node ->
-                ofPid
-                    .apply(cluster.pid(node))
-                    .orElseThrow(() -> new ClusterFailure(node.id() + " has ended")));
   }
 }

@@ -1,18 +1,16 @@
 package io.keelmq.bench.stress;
 
 import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
-import io.keelmq.bench.load.Connections;
+import io.keelmq.bench.load.Tally;
+import io.keelmq.bench.load.Testbed;
+import io.keelmq.bench.plain.PlainClients;
+import io.keelmq.bench.plain.PlainSender;
 import io.keelmq.client.doctor.OpsResponse;
 import io.keelmq.common.Daemons;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.ProcessStatus;
 import io.keelmq.local.Waiting;
-import io.keelmq.v1.Message;
-import io.keelmq.v1.SendRequest;
-import io.keelmq.v1.StreamsGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,9 +28,7 @@ import java.util.regex.Pattern;
  * Monitors the brokers under load: whether each process is alive, what its {@code /ready} reports,
  * whether small sends through it succeed, and how much memory it uses. Thread-safe.
  */
-final class BrokerMonitor implements AutoCloseable {
-
-  static final String TOPIC = "pulse";
+final class BrokerMonitor {
 
   /**
    * One broker at one moment.
@@ -56,45 +52,54 @@ final class BrokerMonitor implements AutoCloseable {
     }
   }
 
+  /** A caller that sends small messages through one broker, one at a time. */
+  private record Pulse(PlainClients client, AtomicLong answered) {}
+
   private static final Duration EVERY = Duration.ofMillis(250);
   private static final Duration READY_TIMEOUT = Duration.ofSeconds(2);
   private static final int SAMPLES_BETWEEN_METRICS = 8;
-  private static final long CALL_SECONDS = 30;
+  private static final PlainSender.Calls PULSE =
+      new PlainSender.Calls(
+          PlainSender.Protocol.KEELMQ, "pulse", ByteString.copyFromUtf8("beat"), 1, EVERY);
   private static final Pattern PEAK =
       Pattern.compile("keelmq_memory_peak_bytes\\{[^}]*share=\"([^\"]+)\"[^}]*\\} (\\S+)");
 
+  private final Testbed bed;
   private final LocalCluster cluster;
   private final Tally tally;
   private final Map<Node, Pulse> pulses = new ConcurrentHashMap<>();
   private final Map<String, Long> peaks = new ConcurrentHashMap<>();
   private final List<Sample> samples = new ArrayList<>();
-  private final Thread thread = new Thread(this::run, "watch");
+  private final Thread thread = Daemons.thread(this::run, "monitor");
   private final long beganNanos = System.nanoTime();
   private volatile boolean loaded = true;
   private volatile boolean ending;
 
-  BrokerMonitor(LocalCluster cluster, Tally tally) {
-    this.cluster = cluster;
+  BrokerMonitor(Testbed bed, Tally tally) {
+    this.bed = bed;
+    this.cluster = bed.cluster();
     this.tally = tally;
   }
 
-  /** Starts monitoring; the topic {@link #TOPIC} must exist. */
   void start() {
+    bed.client().admin().createTopic(PULSE.topic(), 1);
     cluster.brokers().forEach(this::takeBack);
-    thread.setDaemon(true);
     thread.start();
   }
 
   /** Excludes the broker until {@link #takeBack}; returns when the calls to it have ended. */
   void leaveOut(Node node) {
-    Pulse pulse = pulses.remove(node);
-    if (pulse != null) {
-      pulse.end();
-    }
+    pulses.remove(node).client.close();
   }
 
   void takeBack(Node node) {
-    pulses.computeIfAbsent(node, Pulse::new).thread.start();
+    var pulse = new Pulse(new PlainClients(tally), new AtomicLong());
+    String id = "pulse-" + node.id() + "-" + System.nanoTime();
+    pulse.client.start(
+        id,
+        List.of(node),
+        caller -> new PlainSender(caller, PULSE, pulse.answered::incrementAndGet));
+    pulses.put(node, pulse);
   }
 
   /** All senders have their responses; later polls are not judged by them. */
@@ -102,20 +107,11 @@ final class BrokerMonitor implements AutoCloseable {
     loaded = false;
   }
 
-  @Override
-  public void close() {
-    end();
-  }
-
-  /** Polls once more, without cancelling any call. Idempotent. */
-  void end() {
+  /** Polls once more, without cancelling any call, and returns all polls in order of time. */
+  List<Sample> end() {
     ending = true;
-    LoadContext.join(thread, Duration.ofSeconds(CALL_SECONDS));
+    Waiting.require(Testbed.DEADLINE, () -> !thread.isAlive(), "the monitor did not end");
     List.copyOf(pulses.keySet()).forEach(this::leaveOut);
-  }
-
-  /** In order of time; call it after {@link #end}. */
-  List<Sample> samples() {
     return List.copyOf(samples);
   }
 
@@ -180,48 +176,5 @@ final class BrokerMonitor implements AutoCloseable {
   private static Optional<OpsResponse> get(Node node, String path) {
     return OpsResponse.get(node.ops().toString(), path, READY_TIMEOUT, line -> true)
         .filter(OpsResponse::isOk);
-  }
-
-  /** A caller that sends small messages through one broker, one at a time. */
-  private final class Pulse {
-    final AtomicLong answered = new AtomicLong();
-    final Thread thread;
-    private final ManagedChannel channel;
-    private final String client;
-    private volatile boolean over;
-
-    Pulse(Node node) {
-      channel = Connections.to(node);
-      client = "pulse-" + node.id() + "-" + System.nanoTime();
-      thread = Daemons.thread(this::run, "pulse-" + node.id());
-    }
-
-    private void run() {
-      var stub = StreamsGrpc.newBlockingStub(channel);
-      for (long i = 0; !over; i++) {
-        try {
-          stub.withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-              .send(
-                  SendRequest.newBuilder()
-                      .setClientId(client)
-                      .setTopic(TOPIC)
-                      .setMessage(
-                          Message.newBuilder()
-                              .setMessageId("m" + i)
-                              .setBody(ByteString.copyFromUtf8("beat")))
-                      .build());
-          answered.incrementAndGet();
-        } catch (StatusRuntimeException e) {
-          tally.failed(e);
-        }
-        Waiting.pause(EVERY);
-      }
-    }
-
-    void end() {
-      over = true;
-      LoadContext.join(thread, Duration.ofSeconds(CALL_SECONDS));
-      channel.shutdownNow();
-    }
   }
 }

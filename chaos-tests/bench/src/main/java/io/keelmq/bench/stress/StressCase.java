@@ -1,11 +1,9 @@
 package io.keelmq.bench.stress;
 
-import io.keelmq.bench.stress.UnaryCallers.Protocol;
+import io.keelmq.bench.plain.PlainSender.Protocol;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Stream;
 
 /** The cases, by the names that {@code --cases} accepts. */
 enum StressCase {
@@ -28,14 +26,10 @@ enum StressCase {
   /** The maximum size of a message. */
   private static final int LARGEST_BYTES = 4 << 20;
 
-  private final String title;
+  final String title;
 
   StressCase(String title) {
     this.title = title;
-  }
-
-  String title() {
-    return title;
   }
 
   /** All loads together have 380 MB in flight, for which a small machine needs half a minute. */
@@ -43,47 +37,41 @@ enum StressCase {
     return this == ALL ? Duration.ofMinutes(5) : Duration.ofSeconds(30);
   }
 
-  /** The name for {@code --cases}. */
-  String label() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
-  }
-
-  static List<String> labels() {
-    return Arrays.stream(values()).map(StressCase::label).toList();
-  }
-
-  /** In the order in which they are prepared and started; they are closed in reverse order. */
-  List<Load> loads(LoadContext stage) {
+  /**
+   * @param backlog the number of messages for the reader of a backlog
+   */
+  Loads addTo(Loads loads, long backlog) {
     return switch (this) {
-      case SMALL -> List.of(new SendLoad(stage, "small", 2, 4_096, 1 << 10));
-      case LARGE -> List.of(new SendLoad(stage, "large", 2, 16, LARGE_BYTES));
-      case PRODUCERS -> List.of(new SendLoad(stage, "producers", 50, 1, LARGEST_BYTES));
+      case SMALL -> loads.producers("small", 2, 4_096, 1 << 10);
+      case LARGE -> loads.producers("large", 2, 16, LARGE_BYTES);
+      case PRODUCERS -> loads.producers("producers", 50, 1, LARGEST_BYTES);
       case UNARY ->
-          List.of(new UnaryCallers(stage, 24, 1, LARGE_BYTES, Protocol.KEELMQ, Protocol.GRPC_SDK));
-      case REMOTING -> List.of(new UnaryCallers(stage, 3_000, 1, 100_000, Protocol.REMOTING));
-      case SDKS -> List.of(new UnaryCallers(stage, 3_000, 1, 100_000, Protocol.GRPC_SDK));
-      case REMOTING_ASYNC ->
-          List.of(new UnaryCallers(stage, 3_000, 40, 1 << 10, Protocol.REMOTING));
-      case SDKS_ASYNC -> List.of(new UnaryCallers(stage, 1_000, 30, 3 << 10, Protocol.GRPC_SDK));
-      case READERS ->
-          List.of(
-              new SendLoad(stage, "stalled", 1, 16, 64 << 10),
-              new StalledReaders(stage, "stalled", 200));
+          loads
+              .callers(Protocol.KEELMQ, 12, 1, LARGE_BYTES)
+              .callers(Protocol.SDK, 12, 1, LARGE_BYTES);
+      case REMOTING -> loads.callers(Protocol.REMOTING, 3_000, 1, 100_000);
+      case SDKS -> loads.callers(Protocol.SDK, 3_000, 1, 100_000);
+      case REMOTING_ASYNC -> loads.callers(Protocol.REMOTING, 3_000, 40, 1 << 10);
+      case SDKS_ASYNC -> loads.callers(Protocol.SDK, 1_000, 30, 3 << 10);
+      case READERS -> loads.producers("stalled", 1, 16, 64 << 10).stalledReaders("stalled", 200);
       case FOLLOWER ->
-          List.of(
-              new AwayFollower(stage),
-              new SendLoad(stage, "away", 1, 16, 64 << 10),
-              new SendLoad(stage, "away-large", 1, 4, LARGE_BYTES));
-      case POLLERS ->
-          List.of(
-              new SendLoad(stage, "polled", 1, 4, 1 << 10),
-              new PollingConsumers(stage, "polled", 1_000));
-      case BACKLOG -> List.of(new SendLoad(stage, "beside", 2, 4_096, 256), new CatchUpRead(stage));
-      // The follower goes first, so that no client is connected to it.
-      case ALL ->
-          Stream.of(FOLLOWER, LARGE, PRODUCERS, UNARY, READERS, POLLERS, BACKLOG)
-              .flatMap(each -> each.loads(stage).stream())
-              .toList();
+          loads
+              .absentFollower()
+              .producers("away", 1, 16, 64 << 10)
+              .producers("away-large", 1, 4, LARGE_BYTES);
+      case POLLERS -> loads.producers("polled", 1, 4, 1 << 10).pollers("polled", 1_000);
+      case BACKLOG -> loads.producers("beside", 2, 4_096, 256).backlogReader(backlog);
+      case ALL -> {
+        // The follower goes first, so that no client is connected to it.
+        List.of(FOLLOWER, LARGE, PRODUCERS, UNARY, READERS, POLLERS, BACKLOG)
+            .forEach(each -> each.addTo(loads, backlog));
+        yield loads;
+      }
     };
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

@@ -1,8 +1,10 @@
 package io.keelmq.bench.stress;
 
+import io.keelmq.bench.load.Requirement;
+import io.keelmq.bench.load.Scorecard;
+import io.keelmq.bench.load.Tally.Failures;
 import io.keelmq.bench.stress.BrokerMonitor.BrokerSample;
 import io.keelmq.bench.stress.BrokerMonitor.Sample;
-import io.keelmq.bench.stress.Tally.Failures;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -10,6 +12,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /** Decides whether a cluster passed a case. Stateless. */
 final class StressJudge {
@@ -33,14 +37,38 @@ final class StressJudge {
    */
   private static final Set<String> UNCLEAR = Set.of("OUTCOME_UNKNOWN", "PROXY_TIMEOUT");
 
-  /**
-   * A time in which {@code /ready} contradicted the results of the callers.
-   *
-   * @param broker empty for all brokers
-   */
-  record Disagreement(String broker, long fromMillis, long lastedMillis, String text) {}
+  /** Consecutive polls. */
+  private record Stretch(Sample first, Sample last) {
+
+    long millis() {
+      return last.atMillis() - first.atMillis();
+    }
+
+    /**
+     * @param text has a place for the seconds that it lasted
+     */
+    String describe(String text) {
+      return String.format(
+          Locale.ROOT, text + ", from second %.1f on", millis() / 1e3, first.atMillis() / 1e3);
+    }
+  }
 
   private StressJudge() {}
+
+  /** Reports the figures and the errors of a case, and returns whether it passed. */
+  static boolean judge(CaseResult result, Scorecard card) {
+    card.add("acknowledged_messages", (double) result.messages());
+    card.add("mb_per_second", result.megabytesPerSecond());
+    result
+        .failures()
+        .forEach(
+            each ->
+                card.add("failed_" + each.code().toLowerCase(Locale.ROOT), (double) each.calls()));
+    List<String> problems = problems(result);
+    problems.forEach(problem -> card.fail("problem", problem));
+    card.add("problems", problems.size(), Requirement.ZERO);
+    return problems.isEmpty();
+  }
 
   /** The errors of a case, as sentences; empty if it passed. */
   static List<String> problems(CaseResult result) {
@@ -58,7 +86,7 @@ final class StressJudge {
                 .formatted(failures.calls(), failures.code(), failures.example()));
       }
     }
-    disagreements(result.samples()).forEach(each -> problems.add(each.text()));
+    problems.addAll(disagreements(result.samples()));
     return problems;
   }
 
@@ -72,8 +100,8 @@ final class StressJudge {
     results.stream()
         .filter(result -> !isShort(result))
         .forEach(result -> speeds.put(result.name(), result.megabytesPerSecond()));
-    Double small = speeds.get(StressCase.SMALL.label());
-    Double large = speeds.get(StressCase.LARGE.label());
+    Double small = speeds.get(StressCase.SMALL.toString());
+    Double large = speeds.get(StressCase.LARGE.toString());
     if (small == null || large == null || large >= LEAST_SHARE_OF_SMALL * small) {
       return List.of();
     }
@@ -87,7 +115,7 @@ final class StressJudge {
   }
 
   /** Brokers whose process ended or was replaced between two polls. */
-  static List<String> lost(List<Sample> samples) {
+  private static List<String> lost(List<Sample> samples) {
     var lost = new TreeSet<String>();
     Map<String, Long> pids = new HashMap<>();
     for (Sample sample : samples) {
@@ -106,110 +134,59 @@ final class StressJudge {
     return List.copyOf(lost);
   }
 
-  static List<Disagreement> disagreements(List<Sample> samples) {
-    var found = new ArrayList<Disagreement>();
+  /** The times in which {@code /ready} contradicted the results of the callers. */
+  private static List<String> disagreements(List<Sample> samples) {
+    var found = new ArrayList<String>();
     var brokers = new TreeSet<String>();
     samples.forEach(sample -> brokers.addAll(sample.brokers().keySet()));
     for (String broker : brokers) {
-      found.addAll(
-          stretches(
-              samples,
-              sample -> {
-                BrokerSample sampled = sample.brokers().get(broker);
-                return sampled != null && sampled.ready();
-              },
-              sample -> sample.brokers().get(broker).answered(),
-              broker,
-              "/ready of "
-                  + broker
-                  + " returned 200 for %.1f s while no call through it succeeded"));
-    }
-    found.addAll(
-        stretches(
-            samples,
-            sample ->
-                sample.loaded() && sample.brokers().values().stream().allMatch(BrokerSample::ready),
-            Sample::acknowledged,
-            "",
-            "every /ready returned 200 for %.1f s while no message of the load was acknowledged"));
-    found.addAll(unready(samples));
-    return found;
-  }
-
-  /** Reads a counter of the callers from a poll. */
-  @FunctionalInterface
-  private interface Answers {
-    long at(Sample sample);
-  }
-
-  @FunctionalInterface
-  private interface Condition {
-    boolean ready(Sample sample);
-  }
-
-  /** Times in which the brokers were ready but the counter did not rise. */
-  private static List<Disagreement> stretches(
-      List<Sample> samples, Condition condition, Answers answers, String broker, String text) {
-    var found = new ArrayList<Disagreement>();
-    Sample first = null;
-    Sample last = null;
-    for (Sample sample : samples) {
-      boolean ready = condition.ready(sample);
-      if (first != null && ready && answers.at(sample) == answers.at(first)) {
-        last = sample;
-        continue;
+      Predicate<Sample> isReady =
+          sample -> sample.brokers().containsKey(broker) && sample.brokers().get(broker).ready();
+      for (Stretch each :
+          stretches(samples, isReady, sample -> sample.brokers().get(broker).answered())) {
+        found.add(
+            each.describe(
+                "/ready of "
+                    + broker
+                    + " returned 200 for %.1f s while no call through it succeeded"));
       }
-      add(found, first, last, broker, text);
-      first = ready ? sample : null;
-      last = first;
     }
-    add(found, first, last, broker, text);
-    return found;
-  }
-
-  /** Times in which no broker was ready but calls succeeded. */
-  private static List<Disagreement> unready(List<Sample> samples) {
-    var found = new ArrayList<Disagreement>();
-    Sample first = null;
-    Sample last = null;
-    for (Sample sample : samples) {
-      if (sample.brokers().values().stream().noneMatch(BrokerSample::ready)) {
-        first = first == null ? sample : first;
-        last = sample;
-        continue;
-      }
-      addIfAnswered(found, first, last);
-      first = null;
-    }
-    addIfAnswered(found, first, last);
-    return found;
-  }
-
-  private static void addIfAnswered(List<Disagreement> found, Sample first, Sample last) {
-    if (first != null && last.acknowledged() > first.acknowledged()) {
-      add(
-          found,
-          first,
-          last,
-          "",
-          "no /ready returned 200 for %.1f s while messages were acknowledged");
-    }
-  }
-
-  private static void add(
-      List<Disagreement> found, Sample first, Sample last, String broker, String text) {
-    if (first == null) {
-      return;
-    }
-    long lasted = last.atMillis() - first.atMillis();
-    if (lasted > PATIENCE_MILLIS) {
+    Predicate<Sample> allReady =
+        sample ->
+            sample.loaded() && sample.brokers().values().stream().allMatch(BrokerSample::ready);
+    for (Stretch each : stretches(samples, allReady, Sample::acknowledged)) {
       found.add(
-          new Disagreement(
-              broker,
-              first.atMillis(),
-              lasted,
-              String.format(Locale.ROOT, text, lasted / 1e3)
-                  + String.format(Locale.ROOT, ", from second %.1f on", first.atMillis() / 1e3)));
+          each.describe(
+              "every /ready returned 200 for %.1f s while no message of the load was acknowledged"));
     }
+    Predicate<Sample> noneReady =
+        sample -> sample.brokers().values().stream().noneMatch(BrokerSample::ready);
+    for (Stretch each : stretches(samples, noneReady, sample -> 0)) {
+      if (each.last.acknowledged() > each.first.acknowledged()) {
+        found.add(
+            each.describe("no /ready returned 200 for %.1f s while messages were acknowledged"));
+      }
+    }
+    return found;
+  }
+
+  /**
+   * The stretches beyond the patience in which the condition held and the counter did not change.
+   */
+  private static List<Stretch> stretches(
+      List<Sample> samples, Predicate<Sample> condition, ToLongFunction<Sample> counter) {
+    var found = new ArrayList<Stretch>();
+    for (int from = 0, to = 1; from < samples.size(); from = to++) {
+      Sample first = samples.get(from);
+      while (to < samples.size()
+          && condition.test(first)
+          && condition.test(samples.get(to))
+          && counter.applyAsLong(samples.get(to)) == counter.applyAsLong(first)) {
+        to++;
+      }
+      found.add(new Stretch(first, samples.get(to - 1)));
+    }
+    found.removeIf(stretch -> stretch.millis() <= PATIENCE_MILLIS);
+    return found;
   }
 }

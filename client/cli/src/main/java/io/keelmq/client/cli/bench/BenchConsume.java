@@ -3,15 +3,10 @@ package io.keelmq.client.cli.bench;
 import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.Consumer;
 import io.keelmq.client.ConsumerStats;
-import io.keelmq.client.Producer;
 import io.keelmq.client.Verdict;
-import io.keelmq.client.cli.base.CliCommand;
-import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.ExitCodes;
-import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.Session;
-import io.keelmq.common.Durations;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -19,12 +14,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.HdrHistogram.Recorder;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code keelmq bench consume}. */
@@ -32,18 +25,10 @@ import picocli.CommandLine.Option;
     name = "consume",
     description =
         "Consumes and acknowledges messages at full speed and reports throughput and latency.")
-final class BenchConsume extends CliCommand {
-  private static final Duration DEFAULT_TIME = Duration.ofSeconds(10);
-  private static final Duration DRAIN = Duration.ofSeconds(30);
+final class BenchConsume extends SendingCommand {
   private static final long DEFAULT_PREFILL = 200_000;
   private static final int PREFILL_IN_FLIGHT = 4_096;
-  private static final long BUFFER_BYTES = 64L << 20;
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final long MAX_LATENCY_MILLIS = TimeUnit.DAYS.toMillis(1);
-
-  @Mixin BenchScope scope;
-
-  @Mixin BenchTopic bodies;
 
   @Option(
       names = "--group",
@@ -76,8 +61,7 @@ final class BenchConsume extends CliCommand {
 
   @Override
   public Integer call() {
-    scope.check();
-    bodies.check();
+    check();
     Limits.check("--consumers", consumers, 1, 256);
     Limits.check("--threads", threads, 1, 256);
     Limits.check("--in-flight", inFlight, 1, 10_000);
@@ -85,7 +69,7 @@ final class BenchConsume extends CliCommand {
   }
 
   private int measure(Session cluster) {
-    bodies.make(cluster, scope.topic);
+    createTopic(cluster);
     if (prefill) {
       fill(cluster, scope.countOr(DEFAULT_PREFILL));
     }
@@ -114,18 +98,13 @@ final class BenchConsume extends CliCommand {
         listening.add(builder.open());
       }
       Duration limit = prefill ? null : DEFAULT_TIME;
-      while (tally.messages.sum() < wanted
-          && !console().stop().requested()
-          && !scope.isOver(began, limit)) {
-        LockSupport.parkNanos(POLL_NANOS);
-        progress.show();
-      }
+      progress.await(() -> tally.messages.sum() >= wanted || scope.isOver(began, limit));
     } finally {
       // Returns when all pending acks are stored.
       listening.forEach(Consumer::close);
     }
     ServerCost after = readings.get();
-    progress.clear();
+
     long messages = tally.messages.sum();
     List<ConsumerStats> stats = listening.stream().map(Consumer::stats).toList();
     var report =
@@ -151,31 +130,11 @@ final class BenchConsume extends CliCommand {
   }
 
   private void fill(Session cluster, long messages) {
-    var settings = new LoadRun.Settings(scope.topic, (int) bodies.size, PREFILL_IN_FLIGHT, 0);
-    Producer sink = cluster.openProducer(BUFFER_BYTES, DRAIN);
-    try (var run = new LoadRun(settings, List.of(sink))) {
-      var progress = new Progress(console(), run);
+    try (LoadRun run = load(cluster, 1, PREFILL_IN_FLIGHT, 0)) {
       run.start(messages);
-      while (!run.finished() && !console().stop().requested()) {
-        LockSupport.parkNanos(POLL_NANOS);
-        progress.show();
-      }
-      boolean settled = run.drain(DRAIN.toNanos());
-      progress.clear();
-      Throwable failure = run.firstFailure();
-      if (failure != null) {
-        throw new CliError(
-            FailureMessages.exitCode(failure),
-            FailureMessages.code(failure),
-            "filling the topic failed: " + FailureMessages.line(failure, root().endpoints()),
-            failure);
-      }
-      if (!settled) {
-        throw new CliError(
-            ExitCodes.UNAVAILABLE,
-            "OUTCOME_UNKNOWN",
-            "filling the topic: messages had no receipt after " + Durations.text(DRAIN));
-      }
+      new Progress(console(), run).await(run::finished);
+      drain(run);
+      requireReceipts(run, "filling the topic failed: ");
     }
   }
 

@@ -1,24 +1,15 @@
 package io.keelmq.client.cli.bench;
 
-import io.keelmq.client.Producer;
-import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
-import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.Session;
-import io.keelmq.common.Durations;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code keelmq bench produce}. */
@@ -26,15 +17,7 @@ import picocli.CommandLine.Option;
     name = "produce",
     description =
         "Sends messages of random bytes and reports throughput and acknowledgement latency.")
-final class BenchProduce extends CliCommand {
-  private static final Duration DEFAULT_TIME = Duration.ofSeconds(10);
-  private static final Duration DRAIN = Duration.ofSeconds(30);
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-  private static final long BUFFER_BYTES = 64L << 20;
-
-  @Mixin BenchScope scope;
-
-  @Mixin BenchTopic bodies;
+final class BenchProduce extends SendingCommand {
 
   @Option(
       names = "--warmup",
@@ -64,8 +47,7 @@ final class BenchProduce extends CliCommand {
 
   @Override
   public Integer call() {
-    scope.check();
-    bodies.check();
+    check();
     Limits.check("--producers", producers, 1, 256);
     Limits.check("--in-flight", inFlight, 1, 1_000_000);
     Limits.checkTime("--warmup", warmUp);
@@ -76,39 +58,27 @@ final class BenchProduce extends CliCommand {
   }
 
   private int measure(Session cluster) {
-    bodies.make(cluster, scope.topic);
+    createTopic(cluster);
     Supplier<ServerCost> readings = ServerCost.readings(cluster, console().clock());
-    var sinks = new ArrayList<Producer>();
-    for (int i = 0; i < producers; i++) {
-      sinks.add(cluster.openProducer(BUFFER_BYTES, DRAIN));
-    }
-    var settings = new LoadRun.Settings(scope.topic, (int) bodies.size, inFlight, rate);
-    try (var run = new LoadRun(settings, sinks)) {
+    try (LoadRun run = load(cluster, producers, inFlight, rate)) {
       var progress = new Progress(console(), run);
       run.start(Long.MAX_VALUE);
       long warmUpBegan = System.nanoTime();
-      watch(run, progress, () -> System.nanoTime() - warmUpBegan >= warmUp.toNanos());
+      progress.await(() -> run.finished() || System.nanoTime() - warmUpBegan >= warmUp.toNanos());
 
       ServerCost before = readings.get();
       long acknowledgedBefore = run.acknowledged();
       long began = System.nanoTime();
       run.record(scope.countOr(Long.MAX_VALUE));
-      watch(run, progress, () -> scope.isOver(began, DEFAULT_TIME));
-      boolean settled = run.drain(DRAIN.toNanos());
+      progress.await(() -> run.finished() || scope.isOver(began, DEFAULT_TIME));
+      drain(run);
       ServerCost after = readings.get();
-      progress.clear();
 
       long messages = run.acknowledged() - acknowledgedBefore;
       double took = BenchScope.seconds(began, run.lastReceiptNanos());
       report(run, messages, took, after, after.since(before));
-      return exit(run, settled);
-    }
-  }
-
-  private void watch(LoadRun run, Progress progress, BooleanSupplier over) {
-    while (!run.finished() && !console().stop().requested() && !over.getAsBoolean()) {
-      LockSupport.parkNanos(POLL_NANOS);
-      progress.show();
+      requireReceipts(run, run.failed() + " messages failed, the first one: ");
+      return ExitCodes.OK;
     }
   }
 
@@ -121,35 +91,15 @@ final class BenchProduce extends CliCommand {
     Histogram latency = run.takeLatencies();
     var report =
         new BenchReport("bench produce", scope.topic)
-            .number("size", bodies.size)
+            .number("size", size)
             .number("producers", producers)
             .number("in_flight", inFlight)
             .decimal("rate", rate)
             .number("failed", run.failed())
-            .throughput(messages, messages * bodies.size, took)
+            .throughput(messages, messages * size, took)
             .percentiles("latency_ms", latency)
             .clientCpu()
-            .servers(after.brokers().size(), cost, messages, messages * bodies.size);
+            .servers(after.brokers().size(), cost, messages, messages * size);
     out().line(json() ? report.json() : report.text());
-  }
-
-  private int exit(LoadRun run, boolean settled) {
-    Throwable failure = run.firstFailure();
-    if (failure != null) {
-      throw new CliError(
-          FailureMessages.exitCode(failure),
-          FailureMessages.code(failure),
-          "%d messages failed, the first one: %s"
-              .formatted(run.failed(), FailureMessages.line(failure, root().endpoints())),
-          failure);
-    }
-    if (!settled) {
-      throw new CliError(
-          ExitCodes.UNAVAILABLE,
-          "OUTCOME_UNKNOWN",
-          "some messages had no receipt %s after the last send: see `keelmq cluster status`"
-              .formatted(Durations.text(DRAIN)));
-    }
-    return ExitCodes.OK;
   }
 }

@@ -167,7 +167,7 @@ public final class LoadRun implements AutoCloseable {
   }
 
   /** Starts recording latencies, and sets a new limit of messages to send. */
-  void record(long messages) {
+  public void record(long messages) {
     latency.reset();
     budget.set(messages);
     recording = true;
@@ -185,6 +185,11 @@ public final class LoadRun implements AutoCloseable {
     return failed.sum();
   }
 
+  /** The sends that have neither a receipt nor a failure yet. */
+  public int pending() {
+    return settings.inFlight * sinks.size() - slots.availablePermits();
+  }
+
   /** Null when nothing failed. */
   public Throwable firstFailure() {
     return firstFailure.get();
@@ -200,7 +205,7 @@ public final class LoadRun implements AutoCloseable {
   }
 
   /** Latencies in nanoseconds since the last call. */
-  Histogram takeLatencies() {
+  public Histogram takeLatencies() {
     return latency.getIntervalHistogram();
   }
 
@@ -219,7 +224,10 @@ public final class LoadRun implements AutoCloseable {
           troubles.add(thread.getName() + " does not end");
         }
       }
-      return slots.tryAcquire(settings.inFlight * sinks.size(), timeoutNanos, TimeUnit.NANOSECONDS);
+      int all = settings.inFlight * sinks.size();
+      boolean isDrained = slots.tryAcquire(all, timeoutNanos, TimeUnit.NANOSECONDS);
+      slots.release(isDrained ? all : 0);
+      return isDrained;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

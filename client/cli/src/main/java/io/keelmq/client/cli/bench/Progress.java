@@ -2,14 +2,14 @@ package io.keelmq.client.cli.bench;
 
 import io.keelmq.client.cli.base.Console;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/**
- * A progress line, rewritten in place while a benchmark runs. Printed only to a terminal. For one
- * thread.
- */
+/** Waits while a benchmark runs, and rewrites a progress line on a terminal. For one thread. */
 final class Progress {
   private static final long EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final String CLEAR = "\r\u001b[K";
 
   private final Console console;
@@ -28,7 +28,16 @@ final class Progress {
     this.failed = failed;
   }
 
-  void show() {
+  /** Returns when the condition holds, or the user stops the command. */
+  void await(BooleanSupplier isOver) {
+    while (!isOver.getAsBoolean() && !console.stop().requested()) {
+      LockSupport.parkNanos(POLL_NANOS);
+      show();
+    }
+    clear();
+  }
+
+  private void show() {
     long now = System.nanoTime();
     if (!console.errIsTerminal() || now - shownNanos < EVERY_NANOS) {
       return;
@@ -43,7 +52,7 @@ final class Progress {
     shownMessages = count;
   }
 
-  void clear() {
+  private void clear() {
     if (console.errIsTerminal()) {
       console.err().print(CLEAR);
       console.err().flush();

@@ -1,4 +1,4 @@
-package io.keelmq.bench.size;
+package io.keelmq.bench.load;
 
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -7,29 +7,34 @@ import java.util.BitSet;
 import org.HdrHistogram.Histogram;
 
 /** Which numbered messages have arrived, and how long after they were due. Thread-safe. */
-final class Arrivals {
+public final class Arrivals {
 
   /** A body begins with its number, and the microsecond at which it is due. */
-  static final int LEAST_BODY_BYTES = 2 * Long.BYTES;
+  public static final int LEAST_BODY_BYTES = 2 * Long.BYTES;
 
   private final BitSet arrived = new BitSet();
   private final Histogram delayMicros = new Histogram(3);
   private int early;
 
-  static byte[] body(long number, Instant due, int bytes) {
-    return ByteBuffer.allocate(bytes).putLong(number).putLong(micros(due)).array();
+  public static byte[] body(long number, Instant due, int bytes) {
+    return stamp(new byte[bytes], number, due);
   }
 
-  static int numberOf(ByteBuffer body) {
+  /** Overwrites the beginning of a body, and returns it. */
+  public static byte[] stamp(byte[] body, long number, Instant due) {
+    return ByteBuffer.wrap(body).putLong(number).putLong(micros(due)).array();
+  }
+
+  public static int numberOf(ByteBuffer body) {
     return Math.toIntExact(body.getLong(body.position()));
   }
 
-  void add(ByteBuffer body) {
+  public void add(ByteBuffer body) {
     add(body, Instant.now());
   }
 
   /** Only the first arrival of a message counts. */
-  synchronized void add(ByteBuffer body, Instant time) {
+  public synchronized void add(ByteBuffer body, Instant time) {
     int number = numberOf(body);
     if (arrived.get(number)) {
       return;
@@ -44,22 +49,26 @@ final class Arrivals {
   }
 
   /** How many of the numbers below {@code sent} have not arrived. */
-  synchronized int missing(int sent) {
+  public synchronized int missing(int sent) {
     return sent - arrived.get(0, sent).cardinality();
   }
 
-  synchronized int early() {
+  public synchronized int count() {
+    return arrived.cardinality();
+  }
+
+  public synchronized int early() {
     return early;
   }
 
   /** NaN if nothing has arrived. */
-  synchronized double delayMillis(double percentile) {
+  public synchronized double delayMillis(double percentile) {
     return delayMicros.getTotalCount() == 0
         ? Double.NaN
         : delayMicros.getValueAtPercentile(percentile) / 1e3;
   }
 
-  synchronized void forgetDelays() {
+  public synchronized void forgetDelays() {
     delayMicros.reset();
   }
 

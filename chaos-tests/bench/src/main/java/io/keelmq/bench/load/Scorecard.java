@@ -1,4 +1,4 @@
-package io.keelmq.bench.size;
+package io.keelmq.bench.load;
 
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
@@ -13,9 +13,9 @@ import java.util.function.Consumer;
  * Judges each figure and prints it at once, so that a run that is cut off loses none. Owned by one
  * thread.
  */
-final class SizeReport {
+public final class Scorecard {
 
-  enum Format {
+  public enum Format {
     TABLE,
     JSON
   }
@@ -31,7 +31,7 @@ final class SizeReport {
   private static final String[] HEADS = {
     "ROW", "STAGE", "SIZE", "FIGURE", "VALUE", "AT MOST", "RESULT"
   };
-  private static final int[] WIDTHS = {13, 5, 11, 34, 13, 13, 8};
+  private static final int[] WIDTHS = {14, 5, 11, 34, 13, 13, 8};
 
   private final Format format;
   private final Consumer<String> out;
@@ -41,12 +41,12 @@ final class SizeReport {
   private long size;
   private boolean allMet = true;
 
-  SizeReport(Format format, Consumer<String> out) {
+  public Scorecard(Format format, Consumer<String> out) {
     this.format = format;
     this.out = out;
   }
 
-  void beginRow(String name) {
+  public void beginRow(String name) {
     if (row.isEmpty() && format == Format.TABLE) {
       out.accept(Table.line(HEADS, WIDTHS));
     }
@@ -55,7 +55,7 @@ final class SizeReport {
     beginStage(Stage.EMPTY, 0);
   }
 
-  void beginStage(Stage next, long itsSize) {
+  public void beginStage(Stage next, long itsSize) {
     stage = next;
     size = itsSize;
   }
@@ -64,7 +64,7 @@ final class SizeReport {
    * A value or limit that is not finite, such as the time of something that never happened, is a
    * miss.
    */
-  void add(String figure, double value, Requirement requirement) {
+  public void add(String figure, double value, Requirement requirement) {
     Map<Stage, Double> earlier =
         figures.computeIfAbsent(figure, name -> new EnumMap<>(Stage.class));
     OptionalDouble limit = requirement.limit(earlier);
@@ -72,16 +72,20 @@ final class SizeReport {
     print(figure, value, limit.orElse(Double.NaN), judge(value, limit), "");
   }
 
-  void skip(String figure, String reason) {
+  /** Adds a figure that has no limit. */
+  public void add(String figure, double value) {
+    add(figure, value, Requirement.NONE);
+  }
+
+  public void skip(String figure, String reason) {
     print(figure, Double.NaN, Double.NaN, Result.SKIPPED, reason);
   }
 
-  /** The row has ended early. */
-  void fail(String reason) {
-    print("remaining_figures", Double.NaN, Double.NaN, Result.FAILED, reason);
+  public void fail(String figure, String reason) {
+    print(figure, Double.NaN, Double.NaN, Result.FAILED, reason);
   }
 
-  boolean allMet() {
+  public boolean allMet() {
     return allMet;
   }
 

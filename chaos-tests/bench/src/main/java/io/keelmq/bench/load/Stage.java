@@ -1,16 +1,16 @@
-package io.keelmq.bench.size;
+package io.keelmq.bench.load;
 
 import java.util.List;
 
 /** How far a cluster has grown. */
-enum Stage {
+public enum Stage {
   EMPTY(0),
   TENTH(0.1),
   FULL(1);
 
-  static final List<Stage> GROWN = List.of(TENTH, FULL);
+  public static final List<Stage> GROWN = List.of(TENTH, FULL);
 
-  final double share;
+  public final double share;
 
   Stage(double share) {
     this.share = share;

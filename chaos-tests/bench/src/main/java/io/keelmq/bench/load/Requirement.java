@@ -1,10 +1,10 @@
-package io.keelmq.bench.size;
+package io.keelmq.bench.load;
 
 import java.util.Map;
 import java.util.OptionalDouble;
 
 /** The most that a figure may be. */
-interface Requirement {
+public interface Requirement {
 
   /** By how much the cost of an item may grow. */
   double GROWTH = 1.5;

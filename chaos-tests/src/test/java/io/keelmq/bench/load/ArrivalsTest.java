@@ -1,4 +1,4 @@
-package io.keelmq.bench.size;
+package io.keelmq.bench.load;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,4 +1,4 @@
-package io.keelmq.bench.size;
+package io.keelmq.bench.load;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-class SizeReportTest {
+class ScorecardTest {
 
   private final List<String> lines = new ArrayList<>();
-  private final SizeReport report = new SizeReport(SizeReport.Format.JSON, lines::add);
+  private final Scorecard report = new Scorecard(Scorecard.Format.JSON, lines::add);
 
   @Test
   void acceptsFiguresAtTheirLimits() {
@@ -57,7 +57,7 @@ class SizeReportTest {
     report.skip("failover", "needs 3 brokers");
     assertTrue(report.allMet());
 
-    report.fail("n1 has ended");
+    report.fail("remaining_figures", "n1 has ended");
 
     assertEquals("met", judge(Requirement.ZERO, 0));
     assertFalse(report.allMet());
@@ -66,7 +66,7 @@ class SizeReportTest {
   @Test
   void printsALineOfTheTableAtOnce() {
     var table =
-        new SizeReport(SizeReport.Format.TABLE, line -> lines.add(line.replaceAll(" +", " ")));
+        new Scorecard(Scorecard.Format.TABLE, line -> lines.add(line.replaceAll(" +", " ")));
     table.beginRow("idle-sdk");
     table.beginStage(Stage.FULL, 2_000);
 
