@@ -17,7 +17,6 @@ import io.keelmq.local.Node;
 import io.keelmq.tls.ClientTls;
 import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ChangeAccessRequest;
-import io.keelmq.v1.Code;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.StreamsGrpc;
@@ -177,7 +176,8 @@ public final class ManyClientsBench implements Callable<Integer> {
     @Override
     public void onError(Throwable failure) {
       opened.completeExceptionally(failure);
-      if (StatusDetails.fromThrowable(failure).getCode() == Code.FORBIDDEN) {
+      // The code only asks for a new call, which would be refused for good.
+      if (StatusDetails.fromThrowable(failure).getMessage().contains("needs Sub on Topic:")) {
         ended.complete(System.nanoTime());
       } else {
         ended.completeExceptionally(failure);
