@@ -2,7 +2,6 @@ import io.keelmq.bench.compare.Adapter;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -35,23 +34,26 @@ public final class KafkaAdapter implements Adapter {
   }
 
   @Override
-  public void createTopic() throws Exception {
+  public void createTopics() throws Exception {
     try (var admin = Admin.create(settings(Map.of()))) {
       if (admin.describeCluster().nodes().get().size() < REPLICAS) {
         throw new IllegalStateException("a broker is missing");
       }
       admin
-          .createTopics(List.of(new NewTopic(setup.topic(), setup.queues(), REPLICAS)))
+          .createTopics(
+              setup.topics().stream()
+                  .map(topic -> new NewTopic(topic, setup.queues(), REPLICAS))
+                  .toList())
           .all()
           .get();
     }
   }
 
   @Override
-  public CompletableFuture<?> send(byte[] body) {
+  public CompletableFuture<?> send(String topic, byte[] body) {
     var answer = new CompletableFuture<>();
     producer.send(
-        new ProducerRecord<>(setup.topic(), body),
+        new ProducerRecord<>(topic, body),
         (stored, failure) -> {
           if (failure == null) {
             answer.complete(stored);
@@ -71,7 +73,7 @@ public final class KafkaAdapter implements Adapter {
             new ByteArrayDeserializer());
     consumer.assign(
         IntStream.range(0, setup.queues())
-            .mapToObj(queue -> new TopicPartition(setup.topic(), queue))
+            .mapToObj(queue -> new TopicPartition(setup.topics().get(0), queue))
             .toList());
     return Adapter.polling(
         () ->

@@ -158,7 +158,8 @@ public record SecureSetup(Path folder, NewCertificate authority) implements Auto
         () -> Testbed.started(1, options -> options.withBrokerSettings(settings)));
   }
 
-  private static <T> T with(Map<String, String> variables, Supplier<T> work) {
+  /** Gives the variables to all clients that this process creates during the work. */
+  public static <T> T with(Map<String, String> variables, Supplier<T> work) {
     variables.forEach(
         (variable, value) -> System.setProperty(Credentials.propertyFor(variable), value));
     try {

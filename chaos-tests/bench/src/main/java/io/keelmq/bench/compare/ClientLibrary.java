@@ -37,6 +37,20 @@ enum ClientLibrary {
     this.inFlight = inFlight;
   }
 
+  boolean supports(Workload load) {
+    boolean isPlain = load.type() == Workload.Type.NORMAL && load.tags() == 1 && load.batch() == 1;
+    boolean hasConsumer =
+        load.consumer() == Workload.Receiver.QUICKEST || load.consumer() == Workload.Receiver.PUSH;
+    return switch (this) {
+      case REMOTING -> true;
+      case SDK -> load.batch() == 1 && hasConsumer;
+      case KEELMQ -> isPlain && hasConsumer;
+      // Kafka refuses a message of over 1 MB by default.
+      case KAFKA ->
+          isPlain && load.consumer() == Workload.Receiver.QUICKEST && load.bytes() < 1_000_000;
+    };
+  }
+
   /**
    * The class path of the library. It includes RocketMQ's or Kafka's servers, which the first call
    * downloads.
@@ -45,7 +59,11 @@ enum ClientLibrary {
     return switch (this) {
       case KEELMQ -> Distribution.find().home() + "/lib/*";
       case REMOTING -> tool("rocketmq");
-      case SDK -> inCheckout("target/sdk/java/rocketmq-client-java-5.2.0.jar");
+      // The SDK cannot create topics. Its jar comes first, because it has its own stubs.
+      case SDK ->
+          inCheckout("target/sdk/java/rocketmq-client-java-5.2.0.jar")
+              + File.pathSeparator
+              + tool("rocketmq");
       case KAFKA -> tool("kafka");
     };
   }
@@ -68,19 +86,21 @@ enum ClientLibrary {
             folder.toString(),
             "-cp",
             classPath,
+            "-sourcepath",
+            inCheckout("src/test/compare"),
             inCheckout("src/test/compare/" + adapter + ".java")));
     SystemCommand.output(javac, PREPARE_WITHIN);
     return classPath;
   }
 
-  private static String tool(String name) {
+  static String tool(String name) {
     List<String> command = List.of(inCheckout("../scripts/tools"), name);
     // Only the first call can have Maven's messages before the folder.
     SystemCommand.output(command, PREPARE_WITHIN);
     return SystemCommand.output(command) + "/lib/*";
   }
 
-  private static String inCheckout(String name) {
+  static String inCheckout(String name) {
     Path file = Path.of(System.getProperty("keelmq.module", ""), name).toAbsolutePath().normalize();
     if (!Files.exists(file)) {
       throw new ClusterFailure(

@@ -26,8 +26,8 @@ public final class CompareBench implements Callable<Integer> {
   @Parameters(
       paramLabel = "CONTENDER",
       description = {
-        "keelmq, keelmq-remoting, keelmq-sdk, rocketmq-ha, rocketmq-ha-sync or kafka.",
-        "Options follow after commas: name=NAME, jvm=OPTION, client-jvm=OPTION, set=KEY=VALUE; for KeelMQ also home=FOLDER, groups=N, sync-ms=N, round-trip-ms=N, standby-ms=N, stable=leader."
+        "keelmq, keelmq-remoting, keelmq-sdk, rocketmq-ha, rocketmq-ha-sync, rocketmq-grpc-ha, kafka or floor.",
+        "Options follow after commas: name=NAME, jvm=OPTION, client-jvm=OPTION, set=KEY=VALUE, secure=on; for KeelMQ also home=FOLDER, groups=N, sync-ms=N, round-trip-ms=N, standby-ms=N, stable=leader|follower."
       })
   List<String> texts = List.of("keelmq-remoting", "rocketmq-ha");
 
@@ -50,7 +50,7 @@ public final class CompareBench implements Callable<Integer> {
     var standings = new Standings(contenders.stream().map(Contender::name).toList(), ratios);
     if (!Sandbox.isInside()) {
       // The sandbox cannot download.
-      contenders.forEach(each -> each.kind().library.fetch());
+      contenders.forEach(each -> each.kind().fetch());
       return Sandbox.run(comparison.command.root().userObject().getClass(), comparison.arguments());
     }
     Sandbox.endWithOutside();

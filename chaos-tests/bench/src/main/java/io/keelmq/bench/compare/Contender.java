@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  * @param syncMillis added to each sync of the log
  * @param roundTripMillis added to each round trip between replicas
  * @param standbyMillis adds a standby with this round trip
- * @param toLeader whether the routes name the leader as the stable address
+ * @param stable the broker that routes name as the stable address: "leader", "follower" or empty
+ * @param isSecure whether it has users and TLS
  */
 public record Contender(
     Kind kind,
@@ -34,7 +35,8 @@ public record Contender(
     int syncMillis,
     int roundTripMillis,
     Optional<Integer> standbyMillis,
-    boolean toLeader) {
+    String stable,
+    boolean isSecure) {
 
   public enum Kind {
     KEELMQ(ClientLibrary.KEELMQ),
@@ -42,12 +44,38 @@ public record Contender(
     KEELMQ_SDK(ClientLibrary.SDK),
     ROCKETMQ_HA(ClientLibrary.REMOTING),
     ROCKETMQ_HA_SYNC(ClientLibrary.REMOTING),
-    KAFKA(ClientLibrary.KAFKA);
+    ROCKETMQ_GRPC_HA(ClientLibrary.SDK),
+    KAFKA(ClientLibrary.KAFKA),
+    FLOOR(ClientLibrary.REMOTING);
 
     final ClientLibrary library;
 
     Kind(ClientLibrary library) {
       this.library = library;
+    }
+
+    /** Downloads the client and the servers, unless they are cached. */
+    void fetch() {
+      library.fetch();
+      if (this == ROCKETMQ_GRPC_HA) {
+        ClientLibrary.tool(RocketmqServers.WITH_PROXY);
+      }
+    }
+
+    boolean supports(Workload load) {
+      return switch (load.goal()) {
+        case FAILOVER -> this == KEELMQ;
+        case DELIVERY, BACKLOG -> this != FLOOR && library.supports(load);
+        case SEND, RECEIPT ->
+            library.supports(load) && (this != FLOOR || load.type() == Workload.Type.NORMAL);
+      };
+    }
+
+    private boolean accepts(String option) {
+      return OPTION.matcher(option).matches()
+          || (isKeelmq() && KEELMQ_OPTION.matcher(option).matches())
+          || (option.equals(SECURE)
+              && (isKeelmq() || this == ROCKETMQ_HA || this == ROCKETMQ_HA_SYNC));
     }
 
     boolean isKeelmq() {
@@ -60,11 +88,12 @@ public record Contender(
     }
   }
 
+  private static final String SECURE = "secure=on";
   private static final Pattern OPTION =
       Pattern.compile("name=\\w[\\w.-]*|(client-)?jvm=.+|set=[^=]+=.*");
   private static final Pattern KEELMQ_OPTION =
       Pattern.compile(
-          "home=.+|groups=[1-9]\\d{0,2}|stable=leader|(sync|round-trip|standby)-ms=\\d{1,3}");
+          "home=.+|groups=[1-9]\\d{0,2}|stable=(leader|follower)|(sync|round-trip|standby)-ms=\\d{1,3}");
 
   static Contender parse(String text) {
     return parse(List.of(text.split(",", -1)));
@@ -79,8 +108,7 @@ public record Contender(
     Kind kind = Kind.values()[kinds.indexOf(words.get(0))];
     for (String option : words.subList(1, words.size())) {
       Arguments.require(
-          OPTION.matcher(option).matches()
-              || (kind.isKeelmq() && KEELMQ_OPTION.matcher(option).matches()),
+          kind.accepts(option),
           "\"" + option + "\" is not a valid option of " + kind + ": see --help");
     }
     return new Contender(
@@ -98,7 +126,8 @@ public record Contender(
         Integer.parseInt(last(words, "sync-ms=").orElse("0")),
         Integer.parseInt(last(words, "round-trip-ms=").orElse("0")),
         last(words, "standby-ms=").map(Integer::valueOf),
-        words.contains("stable=leader"));
+        last(words, "stable=").orElse(""),
+        words.contains(SECURE));
   }
 
   private static Optional<String> last(List<String> words, String prefix) {

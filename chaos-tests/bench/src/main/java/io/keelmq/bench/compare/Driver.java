@@ -4,10 +4,12 @@ import com.google.common.base.Throwables;
 import com.google.gson.Gson;
 import io.keelmq.bench.load.Arrivals;
 import io.keelmq.bench.load.MachineLoad;
+import io.keelmq.bench.load.ThreadSwitches;
 import io.keelmq.bench.load.Usage;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.cli.bench.LoadRun;
 import io.keelmq.local.ClusterFailure;
+import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -16,7 +18,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,40 +29,46 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.DoubleUnaryOperator;
+import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /**
- * The process of a contender's client, with the arguments LIBRARY ENDPOINTS. It answers each {@link
- * Order} on its input with a {@link Measurement}, as lines of JSON. Each order has a new client, so
- * that no route or connection is older than the last suspension.
+ * The process of a contender's client, with the argument LIBRARY. It answers each {@link Order} on
+ * its input with a {@link Measurement}, as lines of JSON. Each order has a new client, so that no
+ * route or connection is older than the last suspension.
  */
 public final class Driver {
 
   /**
-   * @param messages the most to send, or the size of the backlog
+   * @param messages the most sends, or the size of the backlog
    */
   record Order(
-      Workload load,
-      String topic,
-      int queues,
-      boolean createsTopic,
+      Adapter.Setup setup,
+      boolean createsTopics,
       int seconds,
       long messages,
       List<Long> serverPids) {}
 
   /** The counters of the servers, of this process and of the machine at one instant. */
-  private record Reading(long atNanos, Usage servers, Usage client, MachineLoad machine) {}
+  private record Reading(
+      long atNanos, Usage servers, ThreadSwitches switches, Usage client, MachineLoad machine) {}
 
   private interface Step {
     void run() throws Exception;
   }
 
+  /** Random bodies of this size in all are sent in turn, so that a batch does not compress. */
+  private static final int BODIES_BYTES = 1 << 20;
+
+  private static final int MAX_FAILURES = 1_000;
   private static final Duration LEAD_IN = Duration.ofSeconds(2);
   private static final Duration DEADLINE = Duration.ofSeconds(60);
   private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
   private final ClientLibrary library;
-  private final Adapter client;
+  private final List<Adapter> clients = new ArrayList<>();
+  private final Workload load;
+  private final List<String> topics;
   private final Order order;
   private final Map<String, Double> figures = new LinkedHashMap<>();
 
@@ -69,9 +77,10 @@ public final class Driver {
   /** The probe has the number 0. */
   private final AtomicLong lastNumber = new AtomicLong();
 
-  private Driver(ClientLibrary library, Adapter client, Order order) {
+  private Driver(ClientLibrary library, Order order) {
     this.library = library;
-    this.client = client;
+    this.load = order.setup.load();
+    this.topics = order.setup.topics();
     this.order = order;
   }
 
@@ -80,12 +89,9 @@ public final class Driver {
     var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       try {
-        System.out.println(
-            gson.toJson(
-                measure(
-                    ClientLibrary.valueOf(arguments[0]),
-                    arguments[1],
-                    gson.fromJson(line, Order.class))));
+        var driver =
+            new Driver(ClientLibrary.valueOf(arguments[0]), gson.fromJson(line, Order.class));
+        System.out.println(gson.toJson(driver.measure()));
       } catch (Exception | LinkageError e) {
         System.err.println(Throwables.getStackTraceAsString(e));
         System.out.println(
@@ -94,29 +100,35 @@ public final class Driver {
     }
   }
 
-  private static Measurement measure(ClientLibrary library, String endpoints, Order order)
-      throws Exception {
-    var setup = new Adapter.Setup(endpoints, order.topic, order.queues, order.load);
-    Adapter client =
+  private Measurement measure() throws Exception {
+    var constructor =
         Class.forName(library.adapter)
             .asSubclass(Adapter.class)
-            .getConstructor(Adapter.Setup.class)
-            .newInstance(setup);
+            .getConstructor(Adapter.Setup.class);
     try {
-      return new Driver(library, client, order).run();
+      while (clients.size() < load.producers()) {
+        clients.add(constructor.newInstance(order.setup));
+      }
+      return run();
     } finally {
-      client.close();
+      for (Adapter client : clients) {
+        client.close();
+      }
     }
   }
 
   private Measurement run() throws Exception {
-    if (order.createsTopic) {
-      retry(client::createTopic);
+    if (order.createsTopics) {
+      retry(clients.get(0)::createTopics);
     }
-    // The probe shows that the topic has a route and enough replicas.
-    retry(() -> client.sendAndWait(new byte[order.load.bytes()]));
+    // A probe shows that a producer is connected, and that a topic has a route and enough replicas.
+    for (int i = 0; i < Math.max(clients.size(), topics.size()); i++) {
+      Adapter client = clients.get(i % clients.size());
+      String topic = topics.get(i % topics.size());
+      retry(() -> client.sendAndWait(topic, new byte[load.bytes()]));
+    }
     long messages =
-        switch (order.load.goal()) {
+        switch (load.goal()) {
           case SEND, RECEIPT -> send();
           case DELIVERY -> deliver();
           case BACKLOG -> readBacklog();
@@ -143,59 +155,73 @@ public final class Driver {
 
   /** Returns the number of acknowledged messages. */
   private long send() throws IOException {
-    int threads = Math.max(1, order.load.threads());
-    int inFlight = order.load.threads() > 0 ? 1 : library.inFlight;
+    int threads = Math.max(1, load.threads());
+    int inFlight = load.threads() > 0 ? 1 : library.inFlight;
+    var bodies = new byte[Math.max(1, BODIES_BYTES / load.bytes())][load.bytes()];
+    var random = new Seed(1).random();
+    Stream.of(bodies).forEach(random::nextBytes);
     var settings =
-        new LoadRun.Settings(order.topic, order.load.bytes(), inFlight, order.load.rate());
-    LoadRun.Sink sink = (message, dueNanos) -> sendOne(message, dueNanos, inFlight == 1);
-    try (var run =
-        new LoadRun(settings, new LoadRun.Outcomes() {}, Collections.nCopies(threads, sink))) {
+        new LoadRun.Settings(
+            thread -> number -> message(number * threads + thread, bodies),
+            inFlight,
+            load.rate(),
+            MAX_FAILURES,
+            Duration.ZERO);
+    var sinks = new ArrayList<LoadRun.Sink>();
+    for (int thread = 0; thread < threads; thread++) {
+      Adapter client = clients.get(thread % clients.size());
+      sinks.add((message, dueNanos) -> sendOne(client, message, dueNanos));
+    }
+    try (var run = new LoadRun(settings, new LoadRun.Outcomes() {}, sinks)) {
       run.start(order.messages);
       Waiting.until(LEAD_IN, () -> run.acknowledged() > order.messages / 5);
       Reading start = read();
       long before = run.acknowledged();
       arrivals.forgetDelays();
-      if (order.load.goal() == Workload.Goal.RECEIPT) {
+      if (load.goal() == Workload.Goal.RECEIPT) {
         run.record(order.messages);
       }
       Waiting.until(Duration.ofSeconds(order.seconds), run::finished);
       Reading end = read();
-      long measured = run.acknowledged() - before;
-      if (!run.drain(DEADLINE.toNanos())
-          || measured == 0
-          || run.failed() >= settings.maxFailures()) {
+      long measured = (run.acknowledged() - before) * load.batch();
+      if (!run.drain(DEADLINE.toNanos()) || measured == 0 || run.failed() >= MAX_FAILURES) {
         throw new ClusterFailure(
             "sends were not acknowledged: " + Objects.toString(run.firstFailure(), "no answer"));
       }
 
       figures.put(Measurement.RATE, measured * 1e9 / (end.atNanos - start.atNanos));
       addCosts(start, end, measured);
-      if (order.load.goal() == Workload.Goal.RECEIPT) {
+      if (load.goal() == Workload.Goal.RECEIPT) {
         Histogram nanos = run.takeLatencies();
         addDelays(percentile -> nanos.getValueAtPercentile(percentile) / 1e6);
       }
       if (run.failed() > 0) {
-        System.err.println(order.topic + ": " + run.firstFailure());
+        System.err.println(load + ": " + run.firstFailure());
         figures.put("failed_sends", (double) run.failed());
       }
-      return run.acknowledged();
+      return run.acknowledged() * load.batch();
     }
   }
 
+  private OutgoingMessage message(long number, byte[][] bodies) {
+    return OutgoingMessage.of(
+        topics.get((int) (number % topics.size())), bodies[(int) (number % bodies.length)]);
+  }
+
   /** Every client gets a new array. */
-  private CompletableFuture<?> sendOne(OutgoingMessage message, long dueNanos, boolean waits) {
-    byte[] body = ByteBuffer.allocate(order.load.bytes()).put(message.body()).array();
-    if (order.load.goal() == Workload.Goal.DELIVERY) {
+  private CompletableFuture<?> sendOne(Adapter client, OutgoingMessage message, long dueNanos) {
+    byte[] body = ByteBuffer.allocate(load.bytes()).put(message.body()).array();
+    if (load.goal() == Workload.Goal.DELIVERY) {
       Arrivals.stamp(
           body,
           lastNumber.incrementAndGet(),
           Instant.now().minusNanos(System.nanoTime() - dueNanos));
     }
     try {
-      if (!waits) {
-        return client.send(body);
+      if (load.threads() == 0) {
+        return client.send(message.topic(), body);
       }
-      client.sendAndWait(body);
+      client.sendAndWait(message.topic(), body);
       return CompletableFuture.completedFuture(body);
     } catch (Exception e) {
       return CompletableFuture.failedFuture(e);
@@ -222,22 +248,21 @@ public final class Driver {
    */
   private long readBacklog() throws Exception {
     Reading start = read();
+    // With the probe, the topic has one message more than the order says.
+    long intervals = (order.messages + 1) / load.tags() - 1;
     long messages = 0;
     long nanos = 0;
     while (System.nanoTime() - start.atNanos() < TimeUnit.SECONDS.toNanos(order.seconds)) {
-      nanos += readOnce();
-      messages += order.messages;
+      nanos += readOnce(intervals);
+      messages += intervals;
     }
     figures.put(Measurement.RATE, messages * 1e9 / nanos);
     addCosts(start, read(), messages);
     return messages;
   }
 
-  /**
-   * Returns the nanoseconds from the first message to the last. With the probe, there is one more
-   * than the order says.
-   */
-  private long readOnce() throws Exception {
+  /** Returns the nanoseconds from the first message until this many more have arrived. */
+  private long readOnce(long more) throws Exception {
     var arrived = new AtomicLong();
     var first = new CompletableFuture<Long>();
     var last = new CompletableFuture<Long>();
@@ -247,23 +272,23 @@ public final class Driver {
               long number = arrived.getAndIncrement();
               if (number == 0) {
                 first.complete(System.nanoTime());
-              } else if (number == order.messages) {
+              } else if (number == more) {
                 last.complete(System.nanoTime());
               }
             });
     try (consumer) {
       return last.get(2 * DEADLINE.toSeconds() + order.seconds, TimeUnit.SECONDS) - first.get();
     } catch (TimeoutException e) {
-      throw new ClusterFailure(
-          "only " + arrived + " of " + order.messages + " messages arrived", e);
+      throw new ClusterFailure("only " + arrived + " of " + more + " messages arrived", e);
     }
   }
 
   private Reading read() throws IOException {
+    ThreadSwitches switches = ThreadSwitches.of(order.serverPids);
     Usage servers = Usage.of(order.serverPids);
     Usage own = Usage.of(List.of(ProcessHandle.current().pid()));
     MachineLoad machine = MachineLoad.now();
-    return new Reading(System.nanoTime(), servers, own, machine);
+    return new Reading(System.nanoTime(), servers, switches, own, machine);
   }
 
   /** Adds the cost of each message, and what else the machine did. */
@@ -273,6 +298,7 @@ public final class Driver {
     figures.put(Measurement.SERVER_CPU, servers.cpuSeconds() * 1e6 / messages);
     figures.put("client_cpu_us", own.cpuSeconds() * 1e6 / messages);
     if (!end.machine.ticks().isEmpty()) {
+      figures.put(Measurement.SWITCHES, (double) end.switches.since(start.switches) / messages);
       double ownPercent =
           100 * (servers.cores() + own.cores()) / Runtime.getRuntime().availableProcessors();
       figures.put(
@@ -287,6 +313,6 @@ public final class Driver {
   }
 
   private AutoCloseable consume(Consumer<ByteBuffer> listener) throws Exception {
-    return client.consume("group-" + System.nanoTime(), listener);
+    return clients.get(0).consume("group-" + System.nanoTime(), listener);
   }
 }

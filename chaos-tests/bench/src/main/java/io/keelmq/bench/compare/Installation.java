@@ -1,9 +1,11 @@
 package io.keelmq.bench.compare;
 
 import com.google.gson.Gson;
+import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.bench.load.Testbed;
 import io.keelmq.bench.recovery.FailoverBench;
 import io.keelmq.client.KeelException;
+import io.keelmq.common.Credentials;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Sandbox;
 import io.keelmq.local.SystemCommand;
@@ -16,11 +18,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.apache.commons.io.FileUtils;
 
 /**
@@ -29,7 +34,7 @@ import org.apache.commons.io.FileUtils;
  */
 final class Installation implements Alternation.Participant {
 
-  private record Backlog(String topic, long messages) {}
+  private record Backlog(List<String> topics, long messages) {}
 
   /** For the timers that became due during a suspension, and for an election. */
   private static final Duration SETTLE = Duration.ofSeconds(4);
@@ -44,9 +49,15 @@ final class Installation implements Alternation.Participant {
   /** The topic of the latest asynchronous load, for each kind of message. */
   private final Map<Workload, Backlog> backlogs = new HashMap<>();
 
+  /**
+   * The loads whose many topics exist. They keep them, because topics cost even when they are idle.
+   */
+  private final Set<Workload> withTopics = new HashSet<>();
+
   private Servers servers = new Servers.Foreign("", List.of());
   private Process driver;
-  private int topics;
+  private String secret = "";
+  private int topicCount;
 
   Installation(Contender contender, Path folder, int maxMessages) {
     this.contender = contender;
@@ -56,13 +67,26 @@ final class Installation implements Alternation.Participant {
 
   void start() throws IOException {
     ClientLibrary library = contender.kind().library;
-    var jvms = new Jvms(folder, library.compile(folder.resolve("classes")), contender.clientJvm());
+    Optional<SecureSetup> security = Optional.empty();
+    var clientOptions = new ArrayList<>(contender.clientJvm());
+    if (contender.isSecure()) {
+      security = Optional.of(SecureSetup.in(Files.createDirectories(folder.resolve("secrets"))));
+      secret = security.get().rootSecret();
+      security
+          .get()
+          .variables()
+          .forEach(
+              (name, value) ->
+                  clientOptions.add("-D" + Credentials.propertyFor(name) + "=" + value));
+    }
+    var jvms = new Jvms(folder, library.compile(folder.resolve("classes")), clientOptions);
     servers =
         switch (contender.kind()) {
-          case KEELMQ, KEELMQ_REMOTING, KEELMQ_SDK -> new KeelServers(contender);
-          case ROCKETMQ_HA -> RocketmqServers.start(contender, folder, "ASYNC_FLUSH");
-          case ROCKETMQ_HA_SYNC -> RocketmqServers.start(contender, folder, "SYNC_FLUSH");
+          case KEELMQ, KEELMQ_REMOTING, KEELMQ_SDK -> new KeelServers(contender, security);
+          case ROCKETMQ_HA, ROCKETMQ_HA_SYNC, ROCKETMQ_GRPC_HA ->
+              RocketmqServers.start(contender, folder, secret);
           case KAFKA -> KafkaServers.start(contender, folder);
+          case FLOOR -> FloorServers.start(contender, folder);
         };
     if (servers instanceof KeelServers own) {
       own.start();
@@ -74,8 +98,7 @@ final class Installation implements Alternation.Participant {
                 "-Drocketmq.log.level=ERROR",
                 "-Drocketmq.log.root=" + jvms.home("logs"),
                 Driver.class.getName(),
-                library.name(),
-                servers.endpoints())
+                library.name())
             .redirectOutput(ProcessBuilder.Redirect.PIPE)
             .start();
   }
@@ -87,7 +110,7 @@ final class Installation implements Alternation.Participant {
 
   @Override
   public boolean supports(Workload load) {
-    return load.goal() != Workload.Goal.FAILOVER || contender.kind() == Contender.Kind.KEELMQ;
+    return contender.kind().supports(load);
   }
 
   @Override
@@ -112,13 +135,14 @@ final class Installation implements Alternation.Participant {
         // Otherwise the kernel writes the pages of an earlier load during this one.
         SystemCommand.output(List.of("sync", "-f", folder.toString()), Testbed.DEADLINE);
       }
+      if (servers instanceof KeelServers own) {
+        own.restoreLeader();
+      }
       if (!reads) {
-        return onNewTopic(load, seconds);
+        return send(load, seconds);
       }
       Backlog backlog = backlogs.get(load.fill());
-      return ask(
-          new Driver.Order(
-              load, backlog.topic, queues(), false, seconds, backlog.messages, servers.pids()));
+      return order(load, backlog.topics, false, seconds, backlog.messages);
     } catch (IOException | UncheckedIOException | ClusterFailure | KeelException e) {
       return Measurement.failure(e.toString());
     }
@@ -148,40 +172,58 @@ final class Installation implements Alternation.Participant {
     }
   }
 
-  private Measurement onNewTopic(Workload load, int seconds) throws IOException {
-    String topic = load + "-" + topics++;
-    if (servers instanceof KeelServers own) {
-      own.createTopic(topic, queues());
+  private Measurement send(Workload load, int seconds) throws IOException {
+    List<String> topics =
+        load.topics() == 1
+            ? List.of(load + "-" + topicCount++)
+            : IntStream.range(0, load.topics()).mapToObj(number -> load + "-" + number).toList();
+    boolean areMissing = !withTopics.contains(load) && contender.kind() != Contender.Kind.FLOOR;
+    if (areMissing && servers instanceof KeelServers own) {
+      topics.forEach(topic -> own.createTopic(topic, queues(), load.type()));
+      areMissing = false;
       if (load.goal() == Workload.Goal.FAILOVER) {
         return new Measurement(
-            Map.of(Measurement.PAUSE, FailoverBench.once(own.bed, topic)), 0, "");
+            Map.of(Measurement.PAUSE, FailoverBench.once(own.bed, topics.get(0))), 0, "");
       }
     }
-    long most = load.isBulk() ? maxMessages : Long.MAX_VALUE;
-    Measurement result =
-        ask(
-            new Driver.Order(
-                load,
-                topic,
-                queues(),
-                !contender.kind().isKeelmq(),
-                seconds,
-                most,
-                servers.pids()));
-    if (load.isBulk() && !result.hasFailed()) {
-      Optional.ofNullable(backlogs.put(load.fill(), new Backlog(topic, result.messages())))
-          .ifPresent(replaced -> free(replaced.topic));
+    Measurement result = order(load, topics, areMissing, seconds, load.maxSends(maxMessages));
+    if (result.hasFailed()) {
+      return result;
+    } else if (load.topics() > 1) {
+      withTopics.add(load);
+    } else if (load.isBulk()) {
+      Optional.ofNullable(backlogs.put(load.fill(), new Backlog(topics, result.messages())))
+          .ifPresent(replaced -> free(replaced.topics));
     } else {
-      free(topic);
+      free(topics);
     }
     return result;
   }
 
-  /** Deletes a topic. In a sandbox all topics stay, because the other brokers keep theirs too. */
-  private void free(String topic) {
+  /** Deletes topics. In a sandbox all topics stay, because the other brokers keep theirs too. */
+  private void free(List<String> topics) {
     if (!Sandbox.isInside() && servers instanceof KeelServers own) {
-      own.bed.client().admin().deleteTopic(topic);
+      topics.forEach(own.bed.client().admin()::deleteTopic);
     }
+  }
+
+  /** Lets the client run a load. KeelMQ's log entries are counted outside the measured time. */
+  private Measurement order(
+      Workload load, List<String> topics, boolean createsTopics, int seconds, long messages)
+      throws IOException {
+    var setup =
+        new Adapter.Setup(
+            servers.endpoints(), servers.nameServers(), secret, topics, queues(), load);
+    var order = new Driver.Order(setup, createsTopics, seconds, messages, servers.pids());
+    if (!(servers instanceof KeelServers own)) {
+      return ask(order);
+    }
+    long before = own.entries();
+    Measurement result = ask(order);
+    long entries = own.entries() - before;
+    return result.hasFailed() || entries <= 0
+        ? result
+        : result.with(Measurement.PER_ENTRY, (double) result.messages() / entries);
   }
 
   private int queues() {

@@ -21,15 +21,15 @@ public final class KeelAdapter implements Adapter {
   private final Producer producer;
 
   public KeelAdapter(Setup setup) {
-    topic = setup.topic();
+    topic = setup.topics().get(0);
     load = setup.load();
     client = KeelClient.connect(setup.endpoints());
     producer = client.producer().bufferBytes(64L << 20).open();
   }
 
   @Override
-  public CompletableFuture<?> send(byte[] body) {
-    return producer.send(OutgoingMessage.of(topic, body));
+  public CompletableFuture<?> send(String to, byte[] body) {
+    return producer.send(OutgoingMessage.of(to, body));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.keelmq.bench.compare;
 
+import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.bench.load.Testbed;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
@@ -7,10 +8,14 @@ import io.keelmq.local.Forwarder;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.Release;
+import io.keelmq.v1.ReplicaStatus;
+import io.keelmq.v1.TopicType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /** Three brokers of KeelMQ, perhaps a standby, and a name server. Owned by one thread. */
 final class KeelServers implements Servers {
@@ -19,11 +24,19 @@ final class KeelServers implements Servers {
   private final Contender contender;
   private final Distribution distribution;
   private final LocalCluster cluster;
+  private final Map<String, String> common = new HashMap<>();
+  private final Map<String, String> variables;
 
   /** The leader of the warm-up. Only this broker has compiled the code of a leader. */
   private Node leader;
 
-  KeelServers(Contender contender) {
+  /**
+   * @param security the files for users and TLS, if the contender has them
+   */
+  KeelServers(Contender contender, Optional<SecureSetup> security) {
+    security.ifPresent(files -> common.putAll(files.settings()));
+    common.putAll(contender.settings());
+    this.variables = security.map(SecureSetup::variables).orElse(Map.of());
     this.contender = contender;
     this.distribution = contender.home().orElseGet(Distribution::find);
     this.bed = Testbed.create(distribution, this::options);
@@ -33,18 +46,28 @@ final class KeelServers implements Servers {
   void start() {
     Node first = cluster.brokers().get(0);
     for (Node broker : cluster.brokers()) {
-      var settings = new HashMap<>(contender.settings());
+      var settings = new HashMap<>(common);
       if (contender.roundTripMillis() > 0) {
         settings.put("raft.advertised", relay(broker, contender.roundTripMillis()));
       }
-      if (contender.toLeader()) {
+      if (!contender.stable().isEmpty()) {
         settings.put("client.stable.address", first.client().toString());
       }
       cluster.install(broker, new Release(distribution, settings));
     }
-    bed.start(contender.groups(), Testbed.DEADLINE);
+    SecureSetup.with(
+        variables,
+        () -> {
+          bed.start(contender.groups(), Testbed.DEADLINE);
+          return bed;
+        });
     contender.standbyMillis().ifPresent(this::addStandby);
-    leader = contender.toLeader() ? first : cluster.leader();
+    leader =
+        switch (contender.stable()) {
+          case "leader" -> first;
+          case "follower" -> cluster.brokers().get(1);
+          default -> cluster.leader();
+        };
   }
 
   @Override
@@ -57,27 +80,43 @@ final class KeelServers implements Servers {
     return bed.pids(cluster.nodes().stream().filter(cluster::isRunning).toList());
   }
 
-  /** Restores the leader first, because the replicas elect one after a suspension. */
-  void createTopic(String topic, int queues) {
+  /** The entries that the logs of all broker groups have applied so far. */
+  long entries() {
+    return bed.client().admin().clusterStatus().groups().stream()
+        .mapToLong(
+            group ->
+                group.replicas().stream()
+                    .flatMap(replica -> replica.status().stream())
+                    .mapToLong(ReplicaStatus::getAppliedIndex)
+                    .max()
+                    .orElse(0))
+        .sum();
+  }
+
+  /** The replicas elect a leader after a suspension, so the one of the warm-up must return. */
+  void restoreLeader() {
     cluster.awaitReady(cluster.nodes(), Testbed.DEADLINE);
     if (contender.groups() == 1 && !leader.equals(cluster.leader())) {
       bed.client().admin().transferLeadership("g0", leader.id());
       cluster.awaitReady(cluster.nodes(), Testbed.DEADLINE);
     }
-    bed.client().admin().createTopic(topic, queues);
+  }
+
+  void createTopic(String topic, int queues, Workload.Type type) {
+    bed.client().admin().createTopic(topic, TopicType.valueOf(type.name()), queues, Duration.ZERO);
   }
 
   private ClusterOptions options(ClusterOptions standard) {
     var jvm = new ArrayList<>(contender.jvm());
     jvm.add("-D" + SlowSyncBroker.MILLIS + "=" + contender.syncMillis());
-    ClusterOptions options = standard.withBrokerSettings(contender.settings()).withBrokerJvm(jvm);
+    ClusterOptions options = standard.withBrokerSettings(common).withBrokerJvm(jvm);
     return contender.syncMillis() > 0 ? options.withBrokerMain(SlowSyncBroker.class) : options;
   }
 
   private void addStandby(int millis) {
     Node standby = cluster.addNode();
     String raft = relay(standby, millis);
-    var settings = new HashMap<>(contender.settings());
+    var settings = new HashMap<>(common);
     settings.put("raft.advertised", raft);
     cluster.install(standby, new Release(distribution, settings));
     cluster.startNode(standby);

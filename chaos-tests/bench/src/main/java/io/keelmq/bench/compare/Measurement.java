@@ -2,6 +2,7 @@ package io.keelmq.bench.compare;
 
 import java.math.BigDecimal;
 import java.math.RoundingMode;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -19,6 +20,8 @@ public record Measurement(Map<String, Double> figures, long messages, String err
   public static final String P99 = "p99_ms";
   public static final String PAUSE = "pause_ms";
   public static final String SERVER_CPU = "server_cpu_us";
+  static final String SWITCHES = "switches_per_message";
+  static final String PER_ENTRY = "messages_per_entry";
   static final String STEAL = "steal_percent";
 
   private static final double MAX_STEAL_PERCENT = 5;
@@ -31,6 +34,12 @@ public record Measurement(Map<String, Double> figures, long messages, String err
   static BigDecimal rounded(double value) {
     return BigDecimal.valueOf(value)
         .setScale(value < 10 ? 2 : value < 100 ? 1 : 0, RoundingMode.HALF_UP);
+  }
+
+  Measurement with(String figure, double value) {
+    var all = new LinkedHashMap<>(figures);
+    all.put(figure, value);
+    return new Measurement(all, messages, error);
   }
 
   boolean hasFailed() {

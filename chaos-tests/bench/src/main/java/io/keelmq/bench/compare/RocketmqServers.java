@@ -1,17 +1,26 @@
 package io.keelmq.bench.compare;
 
+import io.keelmq.bench.access.SecureSetup;
+import io.keelmq.common.Json;
 import io.keelmq.local.Node;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A name server of RocketMQ, and a master that waits for one of its two slaves. */
+/**
+ * A name server of RocketMQ, and a master that waits for one of its two slaves. The gRPC SDK also
+ * needs a proxy.
+ */
 final class RocketmqServers {
+
+  /** The name of the jars with the proxy in {@code scripts/tools}. */
+  static final String WITH_PROXY = "rocketmq-proxy";
 
   private static final String COMMON =
       """
@@ -37,11 +46,25 @@ final class RocketmqServers {
       diskMaxUsedSpaceRatio=95
       """;
 
+  private static final String USERS =
+      """
+      authenticationEnabled=true
+      authenticationMetadataProvider=org.apache.rocketmq.auth.authentication.provider.LocalAuthenticationMetadataProvider
+      authorizationEnabled=true
+      authorizationMetadataProvider=org.apache.rocketmq.auth.authorization.provider.LocalAuthorizationMetadataProvider
+      initAuthenticationUser={"username":"%1$s","password":"%2$s"}
+      innerClientAuthenticationCredentials={"accessKey":"%1$s","secretKey":"%2$s"}
+      """;
+
   private RocketmqServers() {}
 
-  static Servers start(Contender contender, Path folder, String flushDiskType) throws IOException {
+  /**
+   * @param secret of the only user; empty for no users
+   */
+  static Servers start(Contender contender, Path folder, String secret) throws IOException {
     var jvms = new Jvms(folder, ClientLibrary.REMOTING.fetch(), contender.jvm());
-    List<Node> nodes = new PortPlan.Free(Seed.fresh().random()).place(3, 1);
+    List<Node> nodes = new PortPlan.Free(Seed.fresh().random()).place(4, 1);
+    String users = secret.isEmpty() ? "" : USERS.formatted(SecureSetup.ROOT, secret);
     Node names = nodes.get(0);
     String namesFile =
         jvms.configure(names.id(), COMMON, Map.of("listenPort", "" + names.clientPort()));
@@ -64,7 +87,9 @@ final class RocketmqServers {
       var settings = new HashMap<String, String>();
       settings.put("brokerId", "" + id);
       settings.put("brokerRole", id == 0 ? "SYNC_MASTER" : "SLAVE");
-      settings.put("flushDiskType", flushDiskType);
+      settings.put(
+          "flushDiskType",
+          contender.kind() == Contender.Kind.ROCKETMQ_HA_SYNC ? "SYNC_FLUSH" : "ASYNC_FLUSH");
       settings.put("namesrvAddr", names.client().toString());
       settings.put("listenPort", "" + port);
       settings.put("haListenPort", "" + node.raftPort());
@@ -74,11 +99,36 @@ final class RocketmqServers {
                   node.id(),
                   "org.apache.rocketmq.broker.BrokerStartup",
                   "-c",
-                  jvms.configure(node.id(), COMMON + BROKER, settings))
+                  jvms.configure(node.id(), COMMON + BROKER + users, settings))
               .start();
       Jvms.awaitPort(broker, port);
       pids.add(broker.pid());
     }
-    return new Servers.Foreign(names.client().toString(), pids);
+    if (contender.kind() != Contender.Kind.ROCKETMQ_GRPC_HA) {
+      return new Servers.Foreign(names.client().toString(), pids);
+    }
+    Node proxy = nodes.get(4);
+    pids.add(
+        startProxy(
+            new Jvms(folder, ClientLibrary.tool(WITH_PROXY), contender.jvm()), proxy, names));
+    return new Servers.Foreign(proxy.client().toString(), names.client().toString(), pids);
+  }
+
+  /** Returns the id of its process. */
+  private static long startProxy(Jvms jvms, Node node, Node names) throws IOException {
+    var settings =
+        new Json()
+            .put("proxyMode", "CLUSTER")
+            .put("rocketMQClusterName", "DefaultCluster")
+            .put("namesrvAddr", names.client().toString())
+            .put("localServeAddr", Node.HOST)
+            .put("grpcServerPort", node.clientPort())
+            .put("remotingListenPort", node.raftPort());
+    Path file = Files.writeString(jvms.home("proxy").resolve("proxy.json"), settings.toString());
+    Process proxy =
+        jvms.builder("proxy", "org.apache.rocketmq.proxy.ProxyStartup", "-pc", file.toString())
+            .start();
+    Jvms.awaitPort(proxy, node.clientPort());
+    return proxy.pid();
   }
 }

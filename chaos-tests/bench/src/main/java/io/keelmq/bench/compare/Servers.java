@@ -8,8 +8,18 @@ interface Servers {
   /** For the client, separated by commas. */
   String endpoints();
 
+  /** For RocketMQ's admin tools. */
+  default String nameServers() {
+    return endpoints();
+  }
+
   List<Long> pids();
 
-  /** Servers of another project, which {@link Jvms} has started. */
-  record Foreign(String endpoints, List<Long> pids) implements Servers {}
+  /** Servers that {@link Jvms} has started. */
+  record Foreign(String endpoints, String nameServers, List<Long> pids) implements Servers {
+
+    Foreign(String endpoints, List<Long> pids) {
+      this(endpoints, endpoints, pids);
+    }
+  }
 }

@@ -23,7 +23,9 @@ public final class Standings {
           Measurement.MEDIAN,
           Measurement.P99,
           Measurement.PAUSE,
-          Measurement.SERVER_CPU);
+          Measurement.SERVER_CPU,
+          Measurement.SWITCHES,
+          Measurement.PER_ENTRY);
 
   record Median(
       String load,
