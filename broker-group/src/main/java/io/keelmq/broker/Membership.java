@@ -3,8 +3,8 @@ package io.keelmq.broker;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.ReplicaControl.Refused;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -87,10 +87,10 @@ public interface Membership {
    * Announces, promotes, demotes or retires a node. Fails with {@link Refused} if the group cannot
    * be changed in this way at the moment.
    *
+   * @param change one of these four commands
    * @param force retire the node even if the remaining replicas are not a majority
    */
-  CompletableFuture<ProposalOutcome> change(
-      CommandOrigin origin, Command.Membership change, boolean force);
+  CompletableFuture<ProposalOutcome> change(CommandOrigin origin, LogCommand change, boolean force);
 
   /** All nodes by name. Fails with {@link Refused} if this replica is not the leader. */
   CompletableFuture<List<Standing>> standings();

@@ -1,7 +1,7 @@
 package io.keelmq.broker;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.v1.log.LogCommand;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -11,8 +11,7 @@ import java.util.function.Consumer;
 /**
  * A command to be appended to the log.
  *
- * @param command the proposer sets the positions of its runs, because only the proposer knows the
- *     position of the entry; the given positions are ignored
+ * @param command without an origin
  * @param records the records of the command's runs, in the order of the runs; empty for commands
  *     without payload. Only the proposer reads them. The caller must not change them until {@code
  *     done} is called
@@ -22,7 +21,7 @@ import java.util.function.Consumer;
  */
 public record Proposal(
     Optional<CommandOrigin> origin,
-    Command command,
+    LogCommand command,
     List<ByteBuffer> records,
     Consumer<ProposalOutcome> done,
     OptionalLong term) {
@@ -33,7 +32,7 @@ public record Proposal(
 
   public Proposal(
       Optional<CommandOrigin> origin,
-      Command command,
+      LogCommand command,
       List<ByteBuffer> records,
       Consumer<ProposalOutcome> done) {
     this(origin, command, records, done, OptionalLong.empty());

@@ -1,8 +1,8 @@
 package io.keelmq.broker;
 
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -18,7 +18,7 @@ public interface Replica {
   void propose(Proposal proposal);
 
   /** The same for a command without an origin and without records. */
-  default void propose(Command command, Consumer<ProposalOutcome> done) {
+  default void propose(LogCommand command, Consumer<ProposalOutcome> done) {
     propose(new Proposal(Optional.empty(), command, List.of(), done));
   }
 

@@ -60,13 +60,13 @@ class ArchitectureTest {
           tls                           common
 
           broker.state
-          broker.state.codec            broker.state.model v1 v1.log
+          broker.state.codec            broker.state.model v1
           broker.state.leases           broker.state.model broker.state.rows broker.state.table
-          broker.state.leases           broker.state.topics
+          broker.state.leases           broker.state.topics v1
           broker.state.machine          broker.state.leases broker.state.model broker.state.offsets
           broker.state.machine          broker.state.rows broker.state.sends broker.state.table
           broker.state.machine          broker.state.topics
-          broker.state.model
+          broker.state.model            v1 v1.log
           broker.state.offsets          broker.state.leases broker.state.model broker.state.rows
           broker.state.offsets          broker.state.sends broker.state.table broker.state.topics
           broker.state.rows             broker.state.model broker.state.table
@@ -96,7 +96,7 @@ class ArchitectureTest {
           broker.replica.membership     access broker.state.model common raftlog.disk server
           broker.replica.replication    broker broker.memory broker.replica.datadir
           broker.replica.replication    broker.state.codec broker.state.machine broker.state.model
-          broker.replica.replication    broker.state.store broker.state.table common raftlog v1.log
+          broker.replica.replication    broker.state.store broker.state.table common raftlog
           broker.replica.replication    server
           broker.replica.retention      broker.replica.datadir
           broker.replica.retention      broker broker.replica.snapshot broker.sizes
@@ -113,14 +113,13 @@ class ArchitectureTest {
           broker.serve.admin            broker broker.serve.access broker.serve.catalogue
           broker.serve.admin            broker.serve.publish broker.serve.read broker.serve.rpc
           broker.serve.admin            broker.state.machine broker.state.model common server v1
-          broker.serve.admin            broker.state.codec
           broker.serve.api              broker broker.memory broker.serve.access broker.serve.admin
           broker.serve.api              broker.serve.catalogue broker.serve.cluster
           broker.serve.api              broker.serve.consume broker.serve.offsets
           broker.serve.api              broker.serve.publish broker.serve.read broker.serve.rpc
           broker.serve.api              broker.state.model common edge.connections edge.guard
           broker.serve.api              edge.memory remoting remoting.transport server server.tls v1
-          broker.serve.catalogue        broker broker.serve.read broker.serve.rpc broker.state.codec
+          broker.serve.catalogue        broker broker.serve.read broker.serve.rpc
           broker.serve.catalogue        broker.state.machine broker.state.model common route v1
           broker.serve.cluster          broker broker.serve.rpc broker.state.machine
           broker.serve.cluster          broker.state.model common edge.connections edge.guard route
@@ -130,14 +129,14 @@ class ArchitectureTest {
           broker.serve.consume          broker.state.model common edge.guard v1
           broker.serve.filter
           broker.serve.offsets          broker broker.serve.catalogue broker.serve.rpc
-          broker.serve.offsets          broker.state.codec broker.state.machine broker.state.model
+          broker.serve.offsets          broker.state.machine broker.state.model
           broker.serve.offsets          common v1 v1.log
           broker.serve.polls            broker broker.serve.catalogue broker.serve.consume
           broker.serve.polls            broker.serve.rpc broker.state.machine broker.state.model
           broker.serve.polls            common edge.memory server v1
           broker.serve.publish          broker broker.serve.rpc broker.state.machine
           broker.serve.publish          broker.state.model common edge.memory route server v1
-          broker.serve.publish          broker.state.codec v1.log broker.serve.read
+          broker.serve.publish          broker.state.codec broker.serve.read
           broker.serve.read             broker broker.serve.filter broker.serve.rpc
           broker.serve.read             broker.state.machine broker.state.model common edge.guard
           broker.serve.read             route server v1
@@ -174,7 +173,7 @@ class ArchitectureTest {
           broker.serve.rocketmq.wire    broker.serve.polls
           broker.serve.rocketmq.wire    broker.serve.consume broker.serve.rpc broker.state.machine
           broker.serve.rocketmq.wire    broker.state.model common rocketmq rocketmq.v2 v1
-          broker.serve.rpc              broker broker.memory broker.state.codec broker.state.machine
+          broker.serve.rpc              broker broker.memory broker.state.machine
           broker.serve.rpc              broker.state.model common edge.connections edge.guard
           broker.serve.rpc              edge.memory rocketmq route server v1
 
@@ -274,6 +273,7 @@ class ArchitectureTest {
           com.google.protobuf.   client.read common edge.guard remoting remoting.transport
           com.google.protobuf.   client.migrate.copy client.migrate.pending client.migrate.rocketmq
           com.google.protobuf.   broker.serve.remoting.pop
+          com.google.protobuf.   broker.state.model
           com.github.luben.      broker.serve.remoting.message broker.state.codec
           net.jpountz.           broker.serve.remoting.message broker.state.codec
           org.apache.rocketmq.   client.migrate.rocketmq
@@ -284,7 +284,10 @@ class ArchitectureTest {
           sun.
           """);
 
-  /** The packages of the state machine. They import only {@code java.*} and each other. */
+  /**
+   * The packages of the state machine. They import no library, except that {@code model} uses
+   * protobuf.
+   */
   private static final Set<String> PURE =
       Set.of(
           "broker.state.model",
@@ -533,6 +536,10 @@ class ArchitectureTest {
             .size());
     assertEquals(
         1, violations(planted("io.keelmq.broker.state.machine", "org.slf4j.Logger")).size());
+    assertEquals(
+        1,
+        violations(planted("io.keelmq.broker.state.leases", "com.google.protobuf.Message")).size());
+    assertEquals(1, violations(planted("io.keelmq.client", "io.keelmq.v1.log.LogCommand")).size());
     assertEquals(1, violations(planted("io.keelmq.client", "io.keelmq.broker.Replica")).size());
     assertEquals(
         1, violations(planted("io.keelmq.client.read", "io.keelmq.client.publish.Sender")).size());
@@ -558,10 +565,14 @@ class ArchitectureTest {
     for (String imported : source.imports()) {
       if (imported.startsWith(OURS)) {
         String to = within(ourPackage(imported));
-        if (!to.equals(from) && !ARROWS.get(from).contains(to)) {
+        // The generated commands are a part of the model.
+        boolean isCommand = to.equals("v1.log") && ARROWS.get(from).contains("broker.state.model");
+        if (!to.equals(from) && !isCommand && !ARROWS.get(from).contains(to)) {
           broken.add(source.name() + ": " + from + " -> " + imported);
         }
-      } else if (PURE.contains(from) && !imported.startsWith("java.")) {
+      } else if (PURE.contains(from)
+          && !imported.startsWith("java.")
+          && !imported.startsWith("com.google.protobuf.")) {
         broken.add(source.name() + ": the state machine imports " + imported);
       } else {
         LIBRARIES.forEach(

@@ -34,8 +34,8 @@ import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.replica.replication.Proposer;
 import io.keelmq.broker.replica.replication.ReadPoints;
 import io.keelmq.broker.replica.replication.TimeKeeper;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.v1.log.LogCommand;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -493,7 +493,7 @@ final class RaftMember {
     }
 
     @Override
-    public void propose(Command command, Consumer<ProposalOutcome> done) {
+    public void propose(LogCommand command, Consumer<ProposalOutcome> done) {
       commands.proposer.propose(new Proposal(Optional.empty(), command, List.of(), done));
     }
 

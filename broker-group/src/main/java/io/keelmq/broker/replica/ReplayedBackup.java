@@ -8,13 +8,13 @@ import io.keelmq.broker.replica.retention.RowLedger;
 import io.keelmq.broker.replica.snapshot.SnapshotInfo;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.codec.LogEntryBytes.Decoded;
-import io.keelmq.broker.state.codec.LogEntryBytes.Placed;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.CommandLevels;
 import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.common.BackupManifest;
@@ -23,6 +23,7 @@ import io.keelmq.raftlog.LinkedSegment;
 import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.v1.log.LogCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -93,10 +94,11 @@ record ReplayedBackup(Path folder, SavedCatalogue catalogue, Survived survived) 
           break;
         }
         var info = new LogEntryInfo(record.index(), record.term(), entry.timeMillis());
-        for (Placed placed : entry.commands()) {
+        for (PlacedCommand placed : entry.commands()) {
           requireSupported(
-              new Features(placed.command().understoodFrom(), "", record.index()), replica);
-          state.apply(info, placed.origin(), placed.command());
+              new Features(CommandLevels.understoodFrom(placed.command()), "", record.index()),
+              replica);
+          state.apply(info, placed.origin(), placed);
         }
         state.finish(info);
         if (rows.batchBytes() >= BATCH_BYTES) {
@@ -121,18 +123,18 @@ record ReplayedBackup(Path folder, SavedCatalogue catalogue, Survived survived) 
   }
 
   /** The version of the first group's catalogue that a command brings to another group, or 0. */
-  private static long copiedVersion(Command command) {
-    if (command instanceof Command.CatalogueFollowed followed) {
-      return followed.version();
+  private static long copiedVersion(LogCommand command) {
+    if (command.hasCatalogueFollowed()) {
+      return command.getCatalogueFollowed().getVersion();
     }
-    if (command instanceof Command.PlaceTopic place && place.replaces().isEmpty()) {
-      return place.spread().version();
+    if (command.hasPlaceTopic() && !command.getPlaceTopic().hasReplaces()) {
+      return command.getPlaceTopic().getSpread().getVersion();
     }
-    if (command instanceof Command.DeleteTopic delete) {
-      return delete.catalogueVersion().orElse(0);
+    if (command.hasDeleteTopic()) {
+      return command.getDeleteTopic().getCatalogueVersion();
     }
-    return command instanceof Command.DeleteConsumerGroup delete
-        ? delete.catalogueVersion().orElse(0)
+    return command.hasDeleteConsumerGroup()
+        ? command.getDeleteConsumerGroup().getCatalogueVersion()
         : 0;
   }
 

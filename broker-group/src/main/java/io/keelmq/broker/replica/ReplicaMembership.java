@@ -10,9 +10,9 @@ import io.keelmq.broker.replica.datadir.ReplicaIdentity.Stage;
 import io.keelmq.broker.replica.membership.LearnerLag;
 import io.keelmq.broker.replica.membership.MembershipDriver;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.failpoint.Failpoint;
+import io.keelmq.v1.log.LogCommand;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -243,7 +243,7 @@ final class ReplicaMembership implements Membership {
 
   @Override
   public CompletableFuture<ProposalOutcome> change(
-      CommandOrigin origin, Command.Membership change, boolean force) {
+      CommandOrigin origin, LogCommand change, boolean force) {
     return running
         .get()
         .map(member -> member.members().change(origin, change, force))

@@ -13,10 +13,11 @@ import io.keelmq.broker.Membership;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Peer;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Progress;
+import io.keelmq.v1.log.LogCommand;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +44,7 @@ class MemberChangeTest {
       done(
           change(
               cluster,
-              new Command.AnnounceReplica(
+              TestCommands.announceReplica(
                   "n4", fourth.raftAddress(), fourth.clientAddress(), false),
               false));
       cluster.joinUntil(
@@ -54,7 +55,7 @@ class MemberChangeTest {
                   .isPresent());
       String leaving = cluster.leaderNode();
 
-      done(change(cluster, new Command.RetireReplica(leaving), false));
+      done(change(cluster, TestCommands.retireReplica(leaving), false));
       cluster.until(
           () ->
               cluster.replicas().stream()
@@ -76,7 +77,7 @@ class MemberChangeTest {
       Member second = cluster.newNode("n2");
       cluster.open("n2");
       var announce =
-          new Command.AnnounceReplica("n2", second.raftAddress(), second.clientAddress(), true);
+          TestCommands.announceReplica("n2", second.raftAddress(), second.clientAddress(), true);
       done(change(cluster, announce, false));
       cluster.joinUntil(() -> cluster.phase("n2") == Membership.Phase.CATCHING_UP);
       cluster.close("n1");
@@ -84,7 +85,7 @@ class MemberChangeTest {
 
       long index = cluster.send("after the restart").index();
       cluster.joinUntil(() -> cluster.replica("n2").state().applied().index() >= index);
-      done(change(cluster, new Command.PromoteReplica("n2"), false));
+      done(change(cluster, TestCommands.promoteReplica("n2"), false));
 
       cluster.joinUntilVoter("n2");
     }
@@ -98,7 +99,8 @@ class MemberChangeTest {
       done(
           change(
               cluster,
-              new Command.AnnounceReplica("n4", fourth.raftAddress(), fourth.clientAddress(), true),
+              TestCommands.announceReplica(
+                  "n4", fourth.raftAddress(), fourth.clientAddress(), true),
               false));
       cluster.joinUntil(() -> cluster.phase("n4") == Membership.Phase.CATCHING_UP);
       long index = cluster.send("read at the learner").index();
@@ -117,7 +119,7 @@ class MemberChangeTest {
       cluster.open("n4");
       cluster.joinUntil(() -> cluster.replica("n4").state().applied().index() >= index);
       long term = cluster.leader().leadership().term();
-      done(change(cluster, new Command.PromoteReplica("n4"), false));
+      done(change(cluster, TestCommands.promoteReplica("n4"), false));
       cluster.joinUntilVoter("n4");
       awaitRole(cluster.replica("n4"), Leadership.Role.FOLLOWER, Leadership.Role.LEADER);
       cluster.until(() -> cluster.leader().leadership().term() > term);
@@ -131,13 +133,13 @@ class MemberChangeTest {
       String leader = cluster.leaderNode();
       List<String> followers = others(cluster, leader);
       var announce =
-          new Command.AnnounceReplica("n4", fourth.raftAddress(), fourth.clientAddress(), false);
+          TestCommands.announceReplica("n4", fourth.raftAddress(), fourth.clientAddress(), false);
       done(change(cluster, announce, false));
 
       assertTrue(
-          rejected(change(cluster, new Command.RetireReplica(followers.get(0)), false))
+          rejected(change(cluster, TestCommands.retireReplica(followers.get(0)), false))
               .contains("n4 was added and has not come yet"));
-      done(change(cluster, new Command.RetireReplica("n4"), false));
+      done(change(cluster, TestCommands.retireReplica("n4"), false));
       cluster.until(() -> cluster.memberRecord("n4").isEmpty());
 
       cluster.close(followers.get(0));
@@ -146,10 +148,10 @@ class MemberChangeTest {
       var refused =
           assertThrows(
               ExecutionException.class,
-              () -> change(cluster, new Command.RetireReplica(followers.get(1)), false));
+              () -> change(cluster, TestCommands.retireReplica(followers.get(1)), false));
       assertTrue(refused.getCause().getMessage().contains("no majority"), refused::getMessage);
       // The dead replica can be removed, because the remaining two are a majority of two.
-      done(change(cluster, new Command.RetireReplica(followers.get(0)), false));
+      done(change(cluster, TestCommands.retireReplica(followers.get(0)), false));
       cluster.until(() -> cluster.memberRecord(followers.get(0)).isEmpty());
       cluster.send("with two");
     }
@@ -164,7 +166,7 @@ class MemberChangeTest {
     return cluster;
   }
 
-  private ProposalOutcome change(ReplicaCluster cluster, Command.Membership change, boolean force)
+  private ProposalOutcome change(ReplicaCluster cluster, LogCommand change, boolean force)
       throws Exception {
     var origin = new CommandOrigin(77, ++changes);
     return cluster

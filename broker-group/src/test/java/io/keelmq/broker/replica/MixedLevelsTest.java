@@ -15,13 +15,12 @@ import io.keelmq.broker.replica.datadir.Damage;
 import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.state.codec.LogEntryBytes;
-import io.keelmq.broker.state.codec.LogEntryBytes.Placed;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.CommandLevels;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.LiteBinding;
-import io.keelmq.broker.state.model.LiteStart;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
@@ -30,10 +29,13 @@ import io.keelmq.broker.state.testing.LevelFive;
 import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.v1.LiteStart;
+import io.keelmq.v1.log.LogCommand;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -112,20 +114,21 @@ class MixedLevelsTest {
       cluster.set("n3", options -> options.withVersion(level4));
       cluster.begin();
       hearUntil(cluster, () -> cluster.leader().state().features().level() == 4);
-      cluster.apply(new Command.CreateTopic("grows", TopicType.NORMAL, 1, 0));
+      cluster.apply(TestCommands.createTopic("grows", TopicType.NORMAL, 1, 0));
       cluster.apply(
-          new Command.CommitOffsets("reader", "grows", 0, List.of(new Command.QueueOffset(0, 0))));
+          TestCommands.commitOffsets(
+              "reader", "grows", 0, List.of(TestCommands.queueOffset(0, 0))));
 
       assertEquals(List.of(0), queuesWithOffsetsAfterGrowth(cluster, 2));
-      var end = new Command.EndSubscription("reader", "grows");
-      assertFalse(cluster.leader().state().features().reaches(end.neededLevel()));
-      cluster.apply(new Command.CreateTopic("t", TopicType.NORMAL, 1, 0));
+      var end = TestCommands.endSubscription("reader", "grows");
+      assertFalse(cluster.leader().state().features().reaches(CommandLevels.needed(end)));
+      cluster.apply(TestCommands.createTopic("t", TopicType.NORMAL, 1, 0));
       proposesNoCommandOfLevelFive(cluster);
-      cluster.apply(new Command.CreateTopic("ids", TopicType.NORMAL, 1, 0));
+      cluster.apply(TestCommands.createTopic("ids", TopicType.NORMAL, 1, 0));
       var byId =
-          new Command.SendMessages(
-              new Command.ClientMessageIds("c"),
-              List.of(new Command.Run("ids", 0, 1, 0, 1, List.of("before the raise"))));
+          TestCommands.sendMessages(
+              TestCommands.clientMessageIds("c"),
+              List.of(TestCommands.run("ids", 0, 1, 0, 1, List.of("before the raise"))));
       cluster.apply(byId, ByteBuffer.allocate(1));
       cluster.commonState();
       cluster.close("n3");
@@ -158,33 +161,33 @@ class MixedLevelsTest {
           "n3", options -> options.withVersion(new ReplicaVersion("0.5.0", new LevelRange(1, 5))));
       cluster.begin();
       hearUntil(cluster, () -> cluster.leader().state().features().level() == 5);
-      List<Command> commands =
+      List<LogCommand> commands =
           List.of(
               place,
-              new Command.MarkRetries("g", List.of(0L), true),
-              new Command.SetLimits("topics", 300_000),
-              new Command.DemoteReplica("n9"),
+              TestCommands.markRetries("g", List.of(0L), true),
+              TestCommands.setLimits("topics", 300_000),
+              TestCommands.demoteReplica("n9"),
               LiteScript.createTopic(0, 0),
               LiteScript.createGroup("lite", LiteBinding.to(LiteScript.TOPIC), 3),
-              new Command.SubscribeNames(
+              TestCommands.subscribeNames(
                   "lite",
                   LiteScript.TOPIC,
                   "c",
                   List.of("a"),
                   List.of(),
                   false,
-                  LiteStart.CONTINUE),
-              new Command.CreateTopic("once", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
-              new Command.AlterTopic("once", TopicType.MIXED),
-              new Command.StartSubscription("popping", "t", 0, OptionalLong.of(0)),
-              new Command.AssignPops("popping"),
-              new Command.StartOffsets("started", "once", 0),
-              new Command.NotePull("started", "once", 0, 0, 0),
-              new Command.ImportOffsets("started", "t", List.of()),
-              new Command.ImportRetries("started", "once", 0, List.of()),
-              new Command.SetOffsets("started", "once", List.of(new Command.Commit(0, 0, 0, 1))),
-              new Command.LocateSend("once", 0, 1, "c", "m", OptionalInt.of(0)));
-      for (Command command : commands) {
+                  LiteStart.getDefaultInstance()),
+              TestCommands.createTopic("once", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
+              TestCommands.alterTopic("once", TopicType.MIXED),
+              TestCommands.startSubscription("popping", "t", 0, OptionalLong.of(0)),
+              TestCommands.assignPops("popping"),
+              TestCommands.startOffsets("started", "once", 0),
+              TestCommands.notePull("started", "once", 0, 0, 0),
+              TestCommands.importOffsets("started", "t", List.of()),
+              TestCommands.importRetries("started", "once", 0, List.of()),
+              TestCommands.setOffsets("started", "once", List.of(TestCommands.commit(0, 0, 0, 1))),
+              TestCommands.locateSend("once", 0, 1, "c", "m", OptionalInt.of(0)));
+      for (LogCommand command : commands) {
         assertInstanceOf(
             ProposalOutcome.NotProposed.class,
             ReplicaCluster.propose(cluster.leader(), command)
@@ -196,7 +199,10 @@ class MixedLevelsTest {
       assertFalse(storesAChecksum(cluster, "unsummed"));
       var compressed =
           StateScript.batch(
-              "zip", 1, new Command.Run("unsummed", 0, 1, 0, 90, List.of()).storedAs(10));
+                  "zip",
+                  1,
+                  TestCommands.storedAs(TestCommands.run("unsummed", 0, 1, 0, 90, List.of()), 10))
+              .command();
       assertInstanceOf(
           ProposalOutcome.NotProposed.class,
           ReplicaCluster.propose(cluster.leader(), compressed, ByteBuffer.allocate(10))
@@ -225,8 +231,8 @@ class MixedLevelsTest {
   }
 
   private static boolean storesAChecksum(ReplicaCluster cluster, String topic) throws Exception {
-    cluster.apply(new Command.CreateTopic(topic, TopicType.NORMAL, 1, 0));
-    cluster.apply(StateScript.byId("c", topic, 0, "m"), ByteBuffer.allocate(10));
+    cluster.apply(TestCommands.createTopic(topic, TopicType.NORMAL, 1, 0));
+    cluster.apply(StateScript.byId("c", topic, 0, "m").command(), ByteBuffer.allocate(10));
     cluster.commonState();
     var state = cluster.replica("n3").state();
     return state.runs(state.topic(topic).orElseThrow().id(), 0, 0, 1).get(0).checksum().isPresent();
@@ -238,7 +244,7 @@ class MixedLevelsTest {
         .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
         .untilAsserted(
             () -> {
-              for (Command command : LevelFive.COMMANDS) {
+              for (LogCommand command : LevelFive.COMMANDS) {
                 ProposalOutcome outcome =
                     ReplicaCluster.propose(cluster.leader(), command, LevelFive.records(command))
                         .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
@@ -251,7 +257,7 @@ class MixedLevelsTest {
 
   private static List<Integer> queuesWithOffsetsAfterGrowth(ReplicaCluster cluster, int queues)
       throws Exception {
-    cluster.apply(new Command.AlterTopic("grows", OptionalInt.of(queues), OptionalLong.empty()));
+    cluster.apply(TestCommands.alterTopic("grows", OptionalInt.of(queues), OptionalLong.empty()));
     cluster.commonState();
     return cluster.replica("n3").state().progress("reader").stream()
         .map(StateRecords.Progress::queue)
@@ -263,15 +269,15 @@ class MixedLevelsTest {
     cluster.set("n4", options -> options.withVersion(OLD));
     cluster.open("n4");
     cluster.apply(
-        new Command.RecordMembers(
+        TestCommands.recordMembers(
             cluster.plan().members().stream()
                 .map(
                     one ->
-                        new Command.Founder(
+                        TestCommands.founder(
                             one.node(), one.raftAddress(), one.clientAddress(), one.incarnation()))
                 .toList()));
     cluster.apply(
-        new Command.AnnounceReplica("n4", fourth.raftAddress(), fourth.clientAddress(), false));
+        TestCommands.announceReplica("n4", fourth.raftAddress(), fourth.clientAddress(), false));
 
     cluster.joinUntil(
         () ->
@@ -314,7 +320,7 @@ class MixedLevelsTest {
       lead(cluster, "n1");
       cluster.commonState();
 
-      long raised = cluster.apply(new Command.RaiseLevel(2, "0.2.0")).index();
+      long raised = cluster.apply(TestCommands.raiseLevel(2, "0.2.0")).index();
 
       cluster.until(() -> cluster.fatal.containsKey("n3"));
       var why = assertInstanceOf(UnsupportedLevelException.class, cluster.fatal.get("n3"));
@@ -342,7 +348,7 @@ class MixedLevelsTest {
       cluster.commonState();
       cluster.close("n3");
       lead(cluster, "n1");
-      cluster.apply(new Command.RaiseLevel(2, "0.2.0"));
+      cluster.apply(TestCommands.raiseLevel(2, "0.2.0"));
       // Raft discards the log up to the second-newest snapshot.
       for (int i = 0; i < 3; i++) {
         cluster.send("between snapshots");
@@ -416,8 +422,8 @@ class MixedLevelsTest {
         if (record.type() == LogRecord.Type.DATA) {
           rises +=
               LogEntryBytes.decode(index, record.data()).commands().stream()
-                  .map(Placed::command)
-                  .filter(Command.RaiseLevel.class::isInstance)
+                  .map(PlacedCommand::command)
+                  .filter(LogCommand::hasRaiseFeatureLevel)
                   .count();
         }
       }

@@ -13,9 +13,9 @@ import io.keelmq.broker.Leadership;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.ReplicaControl.Refused;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -231,7 +231,7 @@ class RaftReplicaTest {
 
       var outcome =
           ReplicaCluster.propose(
-              uninitialized, new Command.CreateTopic(TOPIC, TopicType.NORMAL, 1, 0));
+              uninitialized, TestCommands.createTopic(TOPIC, TopicType.NORMAL, 1, 0));
 
       assertEquals(ProposalOutcome.Reason.NOT_LEADER, reason(outcome));
       assertInstanceOf(ReadPoint.NotReached.class, readPoint(uninitialized, 100));

@@ -23,17 +23,18 @@ import io.keelmq.broker.replica.datadir.DamagedFolderException;
 import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.model.Applied;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.store.RocksTables;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.HostPort;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.Progress;
+import io.keelmq.v1.log.LogCommand;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
@@ -388,14 +389,14 @@ public final class ReplicaCluster implements AutoCloseable {
   }
 
   public static CompletableFuture<ProposalOutcome> propose(
-      RaftReplica replica, Command command, ByteBuffer... records) {
+      RaftReplica replica, LogCommand command, ByteBuffer... records) {
     var done = new CompletableFuture<ProposalOutcome>();
     replica.propose(new Proposal(Optional.empty(), command, List.of(records), done::complete));
     return done;
   }
 
   /** Proposes a command to the current leader until it is applied. */
-  public ProposalOutcome.Applied apply(Command command, ByteBuffer... records) {
+  public ProposalOutcome.Applied apply(LogCommand command, ByteBuffer... records) {
     var applied = new CompletableFuture<ProposalOutcome.Applied>();
     until(
         () -> {
@@ -436,7 +437,7 @@ public final class ReplicaCluster implements AutoCloseable {
   }
 
   public ProposalOutcome.Applied createTopic() {
-    return apply(new Command.CreateTopic(TOPIC, TopicType.NORMAL, 1, 0));
+    return apply(TestCommands.createTopic(TOPIC, TopicType.NORMAL, 1, 0));
   }
 
   /**
@@ -454,10 +455,10 @@ public final class ReplicaCluster implements AutoCloseable {
     return ByteBuffer.allocate(1 + bytes.length).put((byte) bytes.length).put(bytes).flip();
   }
 
-  public static Command sendCommand(String producer, long sequence, int bytes) {
-    return new Command.SendMessages(
-        new Command.ProducerSequence(producer, 1, sequence),
-        List.of(new Command.Run(TOPIC, 0, 1, 0, bytes, List.of())));
+  public static LogCommand sendCommand(String producer, long sequence, int bytes) {
+    return TestCommands.sendMessages(
+        TestCommands.producerSequence(producer, 1, sequence),
+        List.of(TestCommands.run(TOPIC, 0, 1, 0, bytes, List.of())));
   }
 
   public static ReadPoint readPoint(RaftReplica replica, long timeoutMillis) throws Exception {

@@ -14,10 +14,10 @@ import io.keelmq.broker.ReplicaControl.DiskTrouble;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.replica.datadir.StorageLimits;
 import io.keelmq.broker.state.codec.UnreadableEntryException;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.server.SystemScheduler;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
@@ -243,7 +243,7 @@ class ReplicaFailureTest {
       cluster.until(() -> !replica.leadership().isLeader());
       long applied = replica.state().applied().index();
       var outcome =
-          ReplicaCluster.propose(replica, new Command.CreateTopic("more", TopicType.NORMAL, 1, 0))
+          ReplicaCluster.propose(replica, TestCommands.createTopic("more", TopicType.NORMAL, 1, 0))
               .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
       assertFalse(outcome instanceof ProposalOutcome.Applied);
       assertEquals(applied, replica.state().applied().index());

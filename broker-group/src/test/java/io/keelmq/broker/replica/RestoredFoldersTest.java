@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.SnapshotCopy;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
 import io.keelmq.broker.replica.datadir.IdentityFile;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.common.BackupRestorer;
 import io.keelmq.common.BackupRestorer.Layout;
@@ -145,12 +145,12 @@ class RestoredFoldersTest {
     try (var first = new SnapshotCluster(folder.resolve("old"), 1).begin();
         var second = new SnapshotCluster(first.group.beside("g1")).begin()) {
       names = List.of(first.group.plan().brokerGroup(), second.group.plan().brokerGroup());
-      first.group.apply(new Command.PutBrokerGroups(names, 0));
-      second.group.apply(new Command.PutBrokerGroups(names, 1));
+      first.group.apply(TestCommands.putBrokerGroups(names, 0));
+      second.group.apply(TestCommands.putBrokerGroups(names, 1));
       save(first, early);
-      first.group.apply(new Command.CreateConsumerGroup("billing", ConsumptionKind.LEASE));
+      first.group.apply(TestCommands.createConsumerGroup("billing", ConsumptionKind.LEASE));
       second.group.apply(
-          new Command.CatalogueFollowed(first.group.leader().state().catalogueVersion()));
+          TestCommands.catalogueFollowed(first.group.leader().state().catalogueVersion()));
       save(second, other);
       save(first, late);
     }

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.state.model.Applied;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -50,9 +50,9 @@ class SnapshotCanaryTest {
   private static Reply.Stored sendById(SnapshotCluster cluster, String id) {
     ByteBuffer record = ReplicaCluster.record("message " + id);
     var command =
-        new Command.SendMessages(
-            new Command.ClientMessageIds("client"),
-            List.of(new Command.Run(ReplicaCluster.TOPIC, 0, 1, 0, record.limit(), List.of(id))));
+        TestCommands.sendMessages(
+            TestCommands.clientMessageIds("client"),
+            List.of(TestCommands.run(ReplicaCluster.TOPIC, 0, 1, 0, record.limit(), List.of(id))));
     return assertInstanceOf(Reply.Stored.class, cluster.group.apply(command, record).reply());
   }
 

@@ -10,8 +10,8 @@ import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotMetaTable;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.raftlog.SegmentedLogOptions.Sync;
+import io.keelmq.v1.log.LogCommand;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -75,14 +75,14 @@ public final class SnapshotCluster implements AutoCloseable {
     for (int i = 0; i < count; i++) {
       ByteBuffer record = ReplicaCluster.record(body(sent));
       sent++;
-      Command command = ReplicaCluster.sendCommand(PRODUCER, sent, record.remaining());
+      LogCommand command = ReplicaCluster.sendCommand(PRODUCER, sent, record.remaining());
       if (!(outcome(command, record) instanceof ProposalOutcome.Applied)) {
         group.apply(command, record);
       }
     }
   }
 
-  private ProposalOutcome outcome(Command command, ByteBuffer record) {
+  private ProposalOutcome outcome(LogCommand command, ByteBuffer record) {
     RaftReplica leader =
         group.replicas().stream()
             .filter(replica -> replica.leadership().isLeader())

@@ -12,8 +12,8 @@ import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.replica.snapshot.SnapshotPolicy;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.HostPort;
 import io.keelmq.raftlog.PoisonedLogException;
 import io.keelmq.server.Scheduler;
@@ -471,10 +471,10 @@ class SnapshotInstallTest {
     RaftReplica leader = cluster.group.leader();
     long topic = leader.state().topic(ReplicaCluster.TOPIC).orElseThrow().id();
     cluster.send(40);
-    cluster.group.apply(new Command.RaiseLevel(2, "test"));
+    cluster.group.apply(TestCommands.raiseLevel(2, "test"));
     cluster.group.apply(
-        new Command.TrimQueues(
-            List.of(new Command.Trim(topic, 0, cluster.sent(), new Command.ByDisk(0)))));
+        TestCommands.trimQueues(
+            List.of(TestCommands.trim(topic, 0, cluster.sent(), TestCommands.byDisk(0)))));
     assertEquals(List.of(), leader.state().runs(topic, 0, 0, 1));
   }
 

@@ -21,12 +21,19 @@ import io.keelmq.broker.simulation.oracle.Violation;
 import io.keelmq.broker.simulation.world.FaultRates;
 import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.QueueOrder;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.DeadLetterReason;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.Waits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -91,12 +98,14 @@ class ChangedFilterTest {
     Tampering fault =
         grants(
             grant ->
-                grant instanceof Command.FromCursor from
-                    ? new Command.FromCursor(
-                        from.fromOffset(),
-                        from.toOffset(),
-                        from.candidates().stream().map(ChangedFilterTest::withOwnLock).toList(),
-                        from.waits())
+                Commands.isFromCursor(grant)
+                    ? TestCommands.fromCursor(
+                        grant.getFromOffset(),
+                        grant.getToOffset(),
+                        grant.getCandidatesList().stream()
+                            .map(ChangedFilterTest::withOwnLock)
+                            .toList(),
+                        grant.getWaitsList())
                     : grant);
 
     String found = assertThrows(Violation.class, () -> play(2, false, fault)).getMessage();
@@ -109,12 +118,14 @@ class ChangedFilterTest {
     Tampering fault =
         grants(
             grant ->
-                grant instanceof Command.FromReady from
-                    ? new Command.FromReady(
-                        from.batch(),
-                        from.candidates(),
-                        from.done(),
-                        from.waits().stream().map(ChangedFilterTest::inAnotherGroup).toList())
+                grant.hasReady()
+                    ? TestCommands.fromReady(
+                        LeaseId.of(grant.getReady()),
+                        grant.getCandidatesList(),
+                        OffsetSet.of(grant.getDone()),
+                        grant.getWaitsList().stream()
+                            .map(ChangedFilterTest::inAnotherGroup)
+                            .toList())
                     : grant);
 
     String found = assertThrows(Violation.class, () -> play(2, false, fault)).getMessage();
@@ -190,31 +201,33 @@ class ChangedFilterTest {
     world.pass(span, 3_000_000);
   }
 
-  private static Command.Candidates withOwnLock(Command.Candidates some) {
-    return some.messageGroupHash() == QueueOrder.HASH
-        ? new Command.Candidates(some.offsets().first() + 1, some.offsets())
+  private static Candidates withOwnLock(Candidates some) {
+    return some.getMessageGroupHash() == QueueOrder.HASH
+        ? Commands.candidates(
+            OffsetSet.of(some.getOffsets()).first() + 1, OffsetSet.of(some.getOffsets()))
         : some;
   }
 
-  private static Command.Waits inAnotherGroup(Command.Waits waits) {
-    return new Command.Waits(waits.messageGroupHash() / 2, waits.offsets(), waits.filters());
+  private static Waits inAnotherGroup(Waits waits) {
+    return TestCommands.waits(
+        waits.getMessageGroupHash() / 2, OffsetSet.of(waits.getOffsets()), waits.getFiltersList());
   }
 
-  private static Tampering grants(UnaryOperator<Command.Grant> change) {
+  private static Tampering grants(UnaryOperator<GrantLeases.Grant> change) {
     return new Tampering() {
       @Override
-      public Command command(Command proposed) {
-        return proposed instanceof Command.GrantLeases all
-            ? new Command.GrantLeases(
-                all.consumerGroup(),
-                all.topic(),
-                all.queue(),
-                all.generation(),
-                all.clientId(),
-                all.attemptId(),
-                all.invisibleMillis(),
-                all.grants().stream().map(change).toList(),
-                all.judgedUpTo())
+      public LogCommand command(LogCommand proposed) {
+        return proposed.hasGrantLeases()
+            ? TestCommands.grantLeases(
+                proposed.getGrantLeases().getConsumerGroup(),
+                proposed.getGrantLeases().getTopic(),
+                proposed.getGrantLeases().getQueue(),
+                proposed.getGrantLeases().getGeneration(),
+                proposed.getGrantLeases().getClientId(),
+                proposed.getGrantLeases().getAttemptId(),
+                proposed.getGrantLeases().getInvisibleMillis(),
+                proposed.getGrantLeases().getGrantsList().stream().map(change).toList(),
+                proposed.getGrantLeases().getJudgedUpTo())
             : proposed;
       }
     };

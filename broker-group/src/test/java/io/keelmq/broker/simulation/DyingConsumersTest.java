@@ -20,11 +20,16 @@ import io.keelmq.broker.simulation.oracle.TrueDeadLetters;
 import io.keelmq.broker.simulation.oracle.TrueDeadLetters.Fate;
 import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.SyncLiteNamesRequest;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SettleLeases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -167,7 +172,7 @@ class DyingConsumersTest {
   @ParameterizedTest
   @EnumSource(Protocol.class)
   void findsALetterThatNoListenerHasFailed(Protocol protocol) {
-    tampering = planted(false, Command.SettlementKind.NACK);
+    tampering = planted(false, SettleLeases.Kind.NACK);
 
     playWithKillers(protocol, 1);
 
@@ -177,7 +182,7 @@ class DyingConsumersTest {
 
   @Test
   void findsAKillerThatNeverEnds() {
-    tampering = planted(true, Command.SettlementKind.ABANDON);
+    tampering = planted(true, SettleLeases.Kind.ABANDON);
 
     playWithKillers(Protocol.STREAM, 1);
 
@@ -186,34 +191,38 @@ class DyingConsumersTest {
   }
 
   /** All grants are the same, and so is the end of the leases of all consumers that are gone. */
-  private static Tampering planted(boolean prefetched, Command.SettlementKind forGone) {
+  private static Tampering planted(boolean prefetched, SettleLeases.Kind forGone) {
     return new Tampering() {
       @Override
-      public Command command(Command proposed) {
-        if (proposed instanceof Command.GrantLeases grant) {
-          return new Command.GrantLeases(
-              grant.consumerGroup(),
-              grant.topic(),
-              grant.queue(),
-              grant.generation(),
-              grant.clientId(),
-              grant.attemptId(),
-              grant.invisibleMillis(),
-              grant.grants(),
-              grant.judgedUpTo(),
+      public LogCommand command(LogCommand proposed) {
+        if (proposed.hasGrantLeases()) {
+          return TestCommands.grantLeases(
+              proposed.getGrantLeases().getConsumerGroup(),
+              proposed.getGrantLeases().getTopic(),
+              proposed.getGrantLeases().getQueue(),
+              proposed.getGrantLeases().getGeneration(),
+              proposed.getGrantLeases().getClientId(),
+              proposed.getGrantLeases().getAttemptId(),
+              proposed.getGrantLeases().getInvisibleMillis(),
+              proposed.getGrantLeases().getGrantsList(),
+              proposed.getGrantLeases().getJudgedUpTo(),
               prefetched);
         }
-        if (proposed instanceof Command.SettleLeases settle) {
-          return new Command.SettleLeases(
-              settle.consumerGroup(),
-              settle.topic(),
-              settle.queue(),
-              settle.generation(),
-              settle.settlements().stream()
+        if (proposed.hasSettleLeases()) {
+          return TestCommands.settleLeases(
+              proposed.getSettleLeases().getConsumerGroup(),
+              proposed.getSettleLeases().getTopic(),
+              proposed.getSettleLeases().getQueue(),
+              proposed.getSettleLeases().getGeneration(),
+              proposed.getSettleLeases().getSettlementsList().stream()
                   .map(
                       one ->
-                          one.kind().isForGoneConsumer()
-                              ? new Command.Settlement(forGone, one.lease(), one.offsets(), 0)
+                          Commands.isForGoneConsumer(one.getKind())
+                              ? TestCommands.settlement(
+                                  forGone,
+                                  LeaseId.of(one.getLease()),
+                                  OffsetSet.of(one.getOffsets()),
+                                  0)
                               : one)
                   .toList());
         }

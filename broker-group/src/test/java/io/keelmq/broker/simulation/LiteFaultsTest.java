@@ -25,10 +25,11 @@ import io.keelmq.broker.simulation.oracle.Subscription;
 import io.keelmq.broker.simulation.world.FaultRates;
 import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.log.LogCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -86,16 +87,12 @@ class LiteFaultsTest {
     play(
         1,
         PlantedFaultsTest.commands(
-            Command.SubscribeNames.class,
-            change ->
-                new Command.SubscribeNames(
-                    change.consumerGroup(),
-                    change.topic(),
-                    change.clientId(),
-                    change.added().stream().filter(name -> !name.equals("a")).toList(),
-                    change.removed(),
-                    change.restores(),
-                    change.start())));
+            LogCommand::hasSubscribeNames,
+            command -> {
+              var change = command.getSubscribeNames();
+              var added = change.getAddedList().stream().filter(name -> !name.equals("a")).toList();
+              return Commands.of(change.toBuilder().clearAdded().addAllAdded(added));
+            }));
 
     String found = model.unfulfilled(Stage.RELEASED).orElseThrow().getMessage();
     assertTrue(found.contains("never gets") && found.contains("message group \"a\""), found);

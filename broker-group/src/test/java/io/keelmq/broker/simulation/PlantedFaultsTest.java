@@ -11,21 +11,26 @@ import io.keelmq.broker.simulation.oracle.Place;
 import io.keelmq.broker.simulation.oracle.Promise;
 import io.keelmq.broker.simulation.oracle.Sent;
 import io.keelmq.broker.simulation.oracle.Violation;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.ConsumeRequest;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.GetChangesResponse;
 import io.keelmq.v1.ListMessageIdsRequest;
 import io.keelmq.v1.OpenConsumer;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -98,22 +103,22 @@ class PlantedFaultsTest {
   /** The cursor moves past messages as if a filter had rejected them. */
   private static Tampering grantsPassMessages() {
     return commands(
-        Command.GrantLeases.class,
+        LogCommand::hasGrantLeases,
         grant ->
-            new Command.GrantLeases(
-                grant.consumerGroup(),
-                grant.topic(),
-                grant.queue(),
-                grant.generation(),
-                grant.clientId(),
-                grant.attemptId(),
-                grant.invisibleMillis(),
-                grant.grants().stream()
+            TestCommands.grantLeases(
+                grant.getGrantLeases().getConsumerGroup(),
+                grant.getGrantLeases().getTopic(),
+                grant.getGrantLeases().getQueue(),
+                grant.getGrantLeases().getGeneration(),
+                grant.getGrantLeases().getClientId(),
+                grant.getGrantLeases().getAttemptId(),
+                grant.getGrantLeases().getInvisibleMillis(),
+                grant.getGrantLeases().getGrantsList().stream()
                     .map(
                         each ->
-                            each instanceof Command.FromCursor from
-                                ? new Command.FromCursor(
-                                    from.fromOffset(), from.toOffset(), List.of())
+                            Commands.isFromCursor(each)
+                                ? TestCommands.fromCursor(
+                                    each.getFromOffset(), each.getToOffset(), List.of())
                                 : each)
                     .toList()));
   }
@@ -121,23 +126,30 @@ class PlantedFaultsTest {
   private static Tampering forgetsMessageIds() {
     var proposals = new AtomicLong();
     return commands(
-        Command.SendMessages.class,
+        LogCommand::hasSendMessages,
         send ->
-            send.dedup() instanceof Command.ClientMessageIds
-                ? new Command.SendMessages(
-                    new Command.ClientMessageIds("c" + proposals.incrementAndGet()), send.runs())
+            send.getSendMessages().hasClientId()
+                ? Commands.of(
+                    TestCommands.clientMessageIds("c" + proposals.incrementAndGet()).toBuilder()
+                        .addAllRuns(send.getSendMessages().getRunsList()))
                 : send);
   }
 
   /** Each batch becomes the first one of a producer of its own. */
   private static Tampering ignoresSequenceGaps() {
     return commands(
-        Command.SendMessages.class,
+        LogCommand::hasSendMessages,
         send ->
-            send.dedup() instanceof Command.ProducerSequence batch
-                ? new Command.SendMessages(
-                    new Command.ProducerSequence(batch.producerId() + "#" + batch.sequence(), 0, 1),
-                    send.runs())
+            send.getSendMessages().hasProducer()
+                ? Commands.of(
+                    TestCommands.producerSequence(
+                            send.getSendMessages().getProducer().getProducerId()
+                                + "#"
+                                + send.getSendMessages().getProducer().getSequence(),
+                            0,
+                            1)
+                        .toBuilder()
+                        .addAllRuns(send.getSendMessages().getRunsList()))
                 : send);
   }
 
@@ -171,11 +183,13 @@ class PlantedFaultsTest {
 
   private static Tampering createsLeaseGroups(UnaryOperator<ConsumerGroupSettings> change) {
     return commands(
-        Command.CreateConsumerGroup.class,
+        LogCommand::hasPutConsumerGroup,
         create ->
-            create.settings().maxAttempts() == Limits.MAX_ATTEMPTS
-                ? new Command.CreateConsumerGroup(
-                    create.consumerGroup(), change.apply(create.settings()))
+            ConsumerGroupSettings.of(create.getPutConsumerGroup()).maxAttempts()
+                    == Limits.MAX_ATTEMPTS
+                ? TestCommands.createConsumerGroup(
+                    create.getPutConsumerGroup().getConsumerGroup(),
+                    change.apply(ConsumerGroupSettings.of(create.getPutConsumerGroup())))
                 : create);
   }
 
@@ -186,16 +200,22 @@ class PlantedFaultsTest {
 
   private static Tampering returnsAcknowledgedMessages() {
     return acknowledgements(
-        ack -> new Command.Settlement(Command.SettlementKind.NACK, ack.lease(), ack.offsets(), 0));
+        ack ->
+            TestCommands.settlement(
+                SettleLeases.Kind.NACK,
+                LeaseId.of(ack.getLease()),
+                OffsetSet.of(ack.getOffsets()),
+                0));
   }
 
   /** The messages that came together with a held one stay leased, and block their successors. */
   private static Tampering settlesOnlyWholeLeases() {
     return acknowledgements(
         ack ->
-            ack.offsets().size() == 0
+            OffsetSet.of(ack.getOffsets()).size() == 0
                 ? ack
-                : new Command.Settlement(ack.kind(), new LeaseId(1, 0), ack.offsets(), 0));
+                : TestCommands.settlement(
+                    ack.getKind(), new LeaseId(1, 0), OffsetSet.of(ack.getOffsets()), 0));
   }
 
   private static Tampering forgetsReturningConsumers() {
@@ -233,27 +253,26 @@ class PlantedFaultsTest {
         request -> request.toBuilder().setCatalogueVersion(Long.MAX_VALUE).build());
   }
 
-  private static Tampering acknowledgements(UnaryOperator<Command.Settlement> change) {
+  private static Tampering acknowledgements(UnaryOperator<SettleLeases.Settlement> change) {
     return commands(
-        Command.SettleLeases.class,
+        LogCommand::hasSettleLeases,
         settle ->
-            new Command.SettleLeases(
-                settle.consumerGroup(),
-                settle.topic(),
-                settle.queue(),
-                settle.generation(),
-                settle.settlements().stream()
+            TestCommands.settleLeases(
+                settle.getSettleLeases().getConsumerGroup(),
+                settle.getSettleLeases().getTopic(),
+                settle.getSettleLeases().getQueue(),
+                settle.getSettleLeases().getGeneration(),
+                settle.getSettleLeases().getSettlementsList().stream()
                     .map(
-                        each ->
-                            each.kind() == Command.SettlementKind.ACK ? change.apply(each) : each)
+                        each -> each.getKind() == SettleLeases.Kind.ACK ? change.apply(each) : each)
                     .toList()));
   }
 
-  static <C extends Command> Tampering commands(Class<C> type, UnaryOperator<C> change) {
+  static Tampering commands(Predicate<LogCommand> isChanged, UnaryOperator<LogCommand> change) {
     return new Tampering() {
       @Override
-      public Command command(Command proposed) {
-        return type.isInstance(proposed) ? change.apply(type.cast(proposed)) : proposed;
+      public LogCommand command(LogCommand proposed) {
+        return isChanged.test(proposed) ? change.apply(proposed) : proposed;
       }
     };
   }
@@ -270,8 +289,8 @@ class PlantedFaultsTest {
   private static Tampering outcomesOfSends(UnaryOperator<ProposalOutcome> change) {
     return new Tampering() {
       @Override
-      public ProposalOutcome outcome(Command proposed, ProposalOutcome outcome) {
-        return proposed instanceof Command.SendMessages ? change.apply(outcome) : outcome;
+      public ProposalOutcome outcome(LogCommand proposed, ProposalOutcome outcome) {
+        return proposed.hasSendMessages() ? change.apply(outcome) : outcome;
       }
     };
   }

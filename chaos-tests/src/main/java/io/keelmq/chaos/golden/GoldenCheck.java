@@ -2,13 +2,14 @@ package io.keelmq.chaos.golden;
 
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.local.Waiting;
+import io.keelmq.v1.log.PutBrokerGroups;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -105,7 +106,8 @@ final class GoldenCheck {
   /** Adds a broker group, and spreads an old topic over both. Its messages stay where they are. */
   private static void spread(GoldenReplica replica) {
     List<String> groups = List.of("g0", "g1");
-    replica.apply(Reply.Done.class, new Command.PutBrokerGroups(groups, 0));
+    replica.apply(
+        Reply.Done.class, Commands.of(PutBrokerGroups.newBuilder().addAllBrokerGroups(groups)));
     Topic topic =
         replica.replica().state().topic(GoldenContent.topic(TopicType.NORMAL)).orElseThrow();
     Spread whole = Spread.ofWhole("g0", topic.queues());

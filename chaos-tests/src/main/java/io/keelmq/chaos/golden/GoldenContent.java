@@ -4,16 +4,8 @@ import com.google.protobuf.ByteString;
 import io.keelmq.broker.state.codec.CompressedRecords;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.CheckSchedule;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.FromCursor;
-import io.keelmq.broker.state.model.Command.Grant;
-import io.keelmq.broker.state.model.Command.Placing;
-import io.keelmq.broker.state.model.Command.QueueOffset;
-import io.keelmq.broker.state.model.Command.Run;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterSettings;
@@ -24,17 +16,67 @@ import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LiteBinding;
-import io.keelmq.broker.state.model.LiteStart;
-import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
-import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.CompressedBody;
+import io.keelmq.v1.LiteStart;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.log.AdoptMessageIds;
+import io.keelmq.v1.log.AdvanceTime;
+import io.keelmq.v1.log.AssignPops;
+import io.keelmq.v1.log.AwaitMessageGroups;
+import io.keelmq.v1.log.CommitOffsets;
+import io.keelmq.v1.log.ConvertConsumerGroup;
+import io.keelmq.v1.log.DeleteConsumerGroup;
+import io.keelmq.v1.log.DeleteTopic;
+import io.keelmq.v1.log.DemoteReplica;
+import io.keelmq.v1.log.DrainBrokerGroup;
+import io.keelmq.v1.log.EarlierQueuesConsumed;
+import io.keelmq.v1.log.EndSubscription;
+import io.keelmq.v1.log.EndTransaction;
+import io.keelmq.v1.log.FinishDeadLetters;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.HeldForwarded;
+import io.keelmq.v1.log.ImportOffsets;
+import io.keelmq.v1.log.ImportRetries;
+import io.keelmq.v1.log.InheritSubscription;
+import io.keelmq.v1.log.LimitValue;
+import io.keelmq.v1.log.LocateSend;
+import io.keelmq.v1.log.LockChange;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.LogQueueOffset;
+import io.keelmq.v1.log.MarkRetries;
+import io.keelmq.v1.log.NotePull;
+import io.keelmq.v1.log.OpenGroupTopic;
+import io.keelmq.v1.log.PauseConsumerGroup;
+import io.keelmq.v1.log.ProducerSequence;
+import io.keelmq.v1.log.PutBrokerGroups;
+import io.keelmq.v1.log.PutTopic;
+import io.keelmq.v1.log.RecallMessage;
+import io.keelmq.v1.log.RecordMembers;
+import io.keelmq.v1.log.RemoveBrokerGroup;
+import io.keelmq.v1.log.RunHeader;
+import io.keelmq.v1.log.SeekOffsets;
+import io.keelmq.v1.log.SendBack;
+import io.keelmq.v1.log.SendMessages;
+import io.keelmq.v1.log.SetLimits;
+import io.keelmq.v1.log.SetOffsets;
+import io.keelmq.v1.log.SettleLeases;
+import io.keelmq.v1.log.StartOffsets;
+import io.keelmq.v1.log.StartSubscription;
+import io.keelmq.v1.log.StoredMessageId;
+import io.keelmq.v1.log.SubscribeGroup;
+import io.keelmq.v1.log.SubscribeNames;
+import io.keelmq.v1.log.SubscriptionAnnounced;
+import io.keelmq.v1.log.SubscriptionsInherited;
+import io.keelmq.v1.log.Trim;
+import io.keelmq.v1.log.TrimQueues;
+import io.keelmq.v1.log.UpdateFilters;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -44,8 +86,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
@@ -82,13 +122,11 @@ final class GoldenContent {
         () -> replica.replica().state().features().level() == LevelRange.NEWEST)) {
       throw new IllegalStateException("the feature level did not rise");
     }
-    replica.apply(
-        Reply.TopicSettings.class,
-        new Command.CreateTopic("golden-by-size", TopicType.NORMAL, 1, 0, 1 << 20));
+    create(newTopic("golden-by-size", TopicType.NORMAL, 1).setRetentionBytes(1 << 20));
     for (TopicType type : EnumSet.range(TopicType.NORMAL, TopicType.MIXED)) {
-      replica.apply(
-          Reply.TopicSettings.class,
-          new Command.CreateTopic(topic(type), type, 2, type == TopicType.NORMAL ? 0 : 86_400_000));
+      create(
+          newTopic(topic(type), type, 2)
+              .setRetentionMillis(type == TopicType.NORMAL ? 0 : 86_400_000));
     }
     send(TopicType.NORMAL, 0, 150);
     replica.snapshot();
@@ -100,15 +138,19 @@ final class GoldenContent {
     offsets();
     filters();
     catalogue();
+    create(newTopic("gone", TopicType.NORMAL, 1));
     replica.apply(
-        Reply.TopicSettings.class, new Command.CreateTopic("gone", TopicType.NORMAL, 1, 0));
-    replica.apply(
-        Optional.of(new CommandOrigin(77, 1)), Reply.Done.class, new Command.DeleteTopic("gone"));
-    replica.apply(
+        Optional.of(new CommandOrigin(77, 1)),
         Reply.Done.class,
-        new Command.RecordMembers(
-            List.of(
-                new Command.Founder("n1", "127.0.0.1:10911", "127.0.0.1:8081", 1_000_000_001))));
+        Commands.of(DeleteTopic.newBuilder().setTopic("gone")));
+    apply(
+        RecordMembers.newBuilder()
+            .addFounders(
+                RecordMembers.Founder.newBuilder()
+                    .setNode("n1")
+                    .setRaftAddress("127.0.0.1:10911")
+                    .setClientAddress("127.0.0.1:8081")
+                    .setIncarnation(1_000_000_001)));
     replica.snapshot();
     inherit();
     starts();
@@ -123,9 +165,11 @@ final class GoldenContent {
     compressedBodies();
     changedType();
     liteTopic();
-    apply(new Command.SetLimits("topics", 300_000));
+    apply(
+        SetLimits.newBuilder()
+            .addLimits(LimitValue.newBuilder().setName("topics").setValue(300_000)));
     // The only voter keeps its vote, but the command is in the log.
-    replica.apply(Reply.Rejected.class, new Command.DemoteReplica("n1"));
+    replica.apply(Reply.Rejected.class, Commands.of(DemoteReplica.newBuilder().setNode("n1")));
     send(TopicType.NORMAL, 0, 30);
     sendByMessageId(TopicType.FIFO, 1, 5);
   }
@@ -145,23 +189,37 @@ final class GoldenContent {
 
   private Reply.Stored send(TopicType type, int queue, Placing placing) {
     ByteBuffer record = record();
-    var dedup = new Command.ProducerSequence(producer, 1, ++sequence);
-    var run = new Run(topic(type), queue, 1, 0, record.remaining(), List.of(), placing);
-    return replica.apply(Reply.Stored.class, new Command.SendMessages(dedup, List.of(run)), record);
+
+    var run =
+        placing
+            .newRun()
+            .setTopic(topic(type))
+            .setQueue(queue)
+            .setCount(1)
+            .setRecordBytes(record.remaining())
+            .build();
+    return replica.apply(Reply.Stored.class, Commands.of(nextBatch().addRuns(run)), record);
   }
 
   /** Sends batches of several messages, whose duplicates are detected by message ID. */
   private void sendByMessageId(TopicType type, int queue, int batches) {
     for (int i = 0; i < batches; i++) {
       var records = new ByteBuffer[] {record(), record(), record()};
-      var runs = new ArrayList<Run>();
+      var runs = new ArrayList<RunHeader>();
       for (ByteBuffer record : records) {
         var ids = List.of("id-" + sequence + "-" + i + "-" + runs.size());
-        runs.add(new Run(topic(type), queue, 1, 0, record.remaining(), ids));
+        runs.add(
+            RunHeader.newBuilder()
+                .setTopic(topic(type))
+                .setQueue(queue)
+                .setCount(1)
+                .setRecordBytes(record.remaining())
+                .addAllMessageIds(ids)
+                .build());
       }
       replica.apply(
           Reply.Stored.class,
-          new Command.SendMessages(new Command.ClientMessageIds("golden-client"), runs),
+          Commands.of(SendMessages.newBuilder().setClientId("golden-client").addAllRuns(runs)),
           records);
     }
   }
@@ -197,14 +255,23 @@ final class GoldenContent {
     replica.apply(
         Optional.of(new CommandOrigin(77, 2)),
         Reply.Done.class,
-        new Command.RecallMessage(topic(TopicType.DELAY), recalled));
+        Commands.of(
+            RecallMessage.newBuilder()
+                .setTopic(topic(TopicType.DELAY))
+                .setHeld(recalled.toProto())));
     var halves = new ArrayList<HeldId>();
     for (int i = 0; i < 4; i++) {
       halves.add(held(send(TopicType.TRANSACTION, i % 2, Placing.onCommit(HALF_DAY_MILLIS))));
     }
     String topic = topic(TopicType.TRANSACTION);
-    replica.apply(Reply.Stored.class, new Command.EndTransaction(topic, halves.get(0), true));
-    replica.apply(Reply.Done.class, new Command.EndTransaction(topic, halves.get(1), false));
+    replica.apply(
+        Reply.Stored.class,
+        Commands.of(
+            EndTransaction.newBuilder()
+                .setTopic(topic)
+                .setHeld(halves.get(0).toProto())
+                .setCommit(true)));
+    apply(EndTransaction.newBuilder().setTopic(topic).setHeld(halves.get(1).toProto()));
   }
 
   private static HeldId held(Reply.Stored stored) {
@@ -214,62 +281,82 @@ final class GoldenContent {
   /** Creates leases, batches that wait for redelivery, dead letters, and message groups. */
   private void consume() {
     String topic = topic(TopicType.NORMAL);
-    replica.apply(
-        Reply.Done.class, new Command.CreateConsumerGroup("golden-leases", ConsumptionKind.LEASE));
-    replica.apply(Reply.Done.class, new Command.SubscribeGroup("golden-leases", topic));
+    apply(ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto("golden-leases"));
+    apply(subscription("golden-leases", topic));
     List<LeaseId> leases = new ArrayList<>();
     for (int from = 0; from < 50; from += 10) {
       var grant =
-          new FromCursor(from, from + 10, List.of(new Candidates(0, OffsetSet.range(from, 9))));
+          GrantLeases.Grant.newBuilder()
+              .setFromOffset(from)
+              .setToOffset(from + 10)
+              .addCandidates(Commands.candidates(0, OffsetSet.range(from, 9)))
+              .build();
       leases.add(lease("golden-leases", topic, grant));
     }
     var settlements =
         List.of(
-            new Settlement(SettlementKind.ACK, leases.get(0), OffsetSet.range(0, 4), 0),
-            new Settlement(SettlementKind.ACK, leases.get(1), OffsetSet.EMPTY, 0),
-            new Settlement(SettlementKind.NACK, leases.get(2), OffsetSet.EMPTY, 0),
-            new Settlement(SettlementKind.DEAD_LETTER, leases.get(3), OffsetSet.range(30, 3), 0));
+            Commands.settlement(SettleLeases.Kind.ACK, leases.get(0), OffsetSet.range(0, 4), 0)
+                .build(),
+            Commands.settlement(SettleLeases.Kind.ACK, leases.get(1), OffsetSet.EMPTY, 0).build(),
+            Commands.settlement(SettleLeases.Kind.NACK, leases.get(2), OffsetSet.EMPTY, 0).build(),
+            Commands.settlement(
+                    SettleLeases.Kind.DEAD_LETTER, leases.get(3), OffsetSet.range(30, 3), 0)
+                .build());
     replica.apply(
-        Reply.Settled.class, new Command.SettleLeases("golden-leases", topic, 0, 0, settlements));
+        Reply.Settled.class,
+        Commands.of(
+            SettleLeases.newBuilder()
+                .setConsumerGroup("golden-leases")
+                .setTopic(topic)
+                .addAllSettlements(settlements)));
 
     String fifo = topic(TopicType.FIFO);
-    replica.apply(
-        Reply.Done.class,
-        new Command.CreateConsumerGroup(
-            "golden-fifo", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 3, false)));
-    replica.apply(Reply.Done.class, new Command.SubscribeGroup("golden-fifo", fifo));
+    apply(new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 3, false).toProto("golden-fifo"));
+    apply(subscription("golden-fifo", fifo));
     lease(
         "golden-fifo",
         fifo,
-        new FromCursor(
-            0,
-            4,
-            List.of(
-                new Candidates(11, OffsetSet.range(0, 2)),
-                new Candidates(12, OffsetSet.range(2, 2)))));
+        GrantLeases.Grant.newBuilder()
+            .setToOffset(4)
+            .addAllCandidates(
+                List.of(
+                    Commands.candidates(11, OffsetSet.range(0, 2)),
+                    Commands.candidates(12, OffsetSet.range(2, 2))))
+            .build());
     // This message's group has a leased message, so it is blocked.
     replica.apply(
         Reply.Leased.class,
         grant(
             "golden-fifo",
             fifo,
-            new FromCursor(4, 6, List.of(new Candidates(11, OffsetSet.range(4, 2))))));
+            GrantLeases.Grant.newBuilder()
+                .setFromOffset(4)
+                .setToOffset(6)
+                .addCandidates(Commands.candidates(11, OffsetSet.range(4, 2)))
+                .build()));
   }
 
-  private LeaseId lease(String group, String topic, Grant grant) {
+  private LeaseId lease(String group, String topic, GrantLeases.Grant grant) {
     return replica.apply(Reply.Leased.class, grant(group, topic, grant)).leases().get(0).id();
   }
 
-  private static Command grant(String group, String topic, Grant grant) {
-    return new Command.GrantLeases(
-        group, topic, 0, 0, "golden-client", "", HALF_DAY_MILLIS, List.of(grant));
+  private static LogCommand grant(String group, String topic, GrantLeases.Grant grant) {
+    return Commands.of(
+        GrantLeases.newBuilder()
+            .setConsumerGroup(group)
+            .setTopic(topic)
+            .setClientId("golden-client")
+            .setInvisibleMillis(HALF_DAY_MILLIS)
+            .addGrants(grant));
   }
 
   private void filters() {
     var filters = List.of(new FilterText(FilterText.Kind.TAG, "even"));
     apply(
-        new Command.UpdateFilters(
-            "golden-leases", topic(TopicType.NORMAL), filters, List.of(), List.of()));
+        UpdateFilters.newBuilder()
+            .setConsumerGroup("golden-leases")
+            .setTopic(topic(TopicType.NORMAL))
+            .addAllJoined(filters.stream().map(FilterText::toProto).toList()));
   }
 
   /**
@@ -277,21 +364,28 @@ final class GoldenContent {
    */
   private void catalogue() {
     String topic = topic(TopicType.MIXED);
-    apply(new Command.PutBrokerGroups(List.of("g0", "g1", "g2", "g3"), 0));
-    apply(new Command.CreateConsumerGroup("gone", ConsumptionKind.LEASE));
-    apply(new Command.DeleteConsumerGroup("gone"));
+    apply(PutBrokerGroups.newBuilder().addAllBrokerGroups(List.of("g0", "g1", "g2", "g3")));
+    apply(ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto("gone"));
+    apply(DeleteConsumerGroup.newBuilder().setConsumerGroup("gone"));
     List<String> groups = List.of("g0", "g1", "g3");
     List<Integer> homes = List.of(0, 0, 1, 2, 0);
     place(groups, homes.subList(0, 4), List.of(0, 1, 2, 3));
     place(groups, homes, List.of(0, 1, 2, Spread.MOVING));
     long now = replica.replica().state().applied().timeMillis();
-    var id = new Command.StoredId("golden-client", "adopted", now, 3, 17, Optional.empty());
-    apply(new Command.AdoptMessageIds(topic, List.of(id)));
-    apply(new Command.SubscribeGroup("golden-fifo", topic));
+    var id =
+        StoredMessageId.newBuilder()
+            .setClientId("golden-client")
+            .setMessageId("adopted")
+            .setTimeMillis(now)
+            .setQueue(3)
+            .setOffset(17)
+            .build();
+    apply(AdoptMessageIds.newBuilder().setTopic(topic).addIds(id));
+    apply(subscription("golden-fifo", topic));
     place(groups, homes, List.of(0, 1, 2, NEW_QUEUE));
     send(TopicType.MIXED, NEW_QUEUE, 5);
-    apply(new Command.DrainBrokerGroup("g2", true));
-    apply(new Command.DrainBrokerGroup("g3", true));
+    apply(DrainBrokerGroup.newBuilder().setBrokerGroup("g2").setDrained(true));
+    apply(DrainBrokerGroup.newBuilder().setBrokerGroup("g3").setDrained(true));
   }
 
   /**
@@ -302,19 +396,32 @@ final class GoldenContent {
     StateView state = replica.replica().state();
     Topic topic = state.topic(topic(TopicType.MIXED)).orElseThrow();
     var settings = new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 3, true);
-    apply(new Command.CreateConsumerGroup("golden-latest", settings));
-    apply(new Command.SubscribeGroup("golden-latest", topic.name()));
-    apply(new Command.CreateConsumerGroup("golden-inherited", settings));
+    apply(settings.toProto("golden-latest"));
+    apply(subscription("golden-latest", topic.name()));
+    apply(settings.toProto("golden-inherited"));
     long now = state.applied().timeMillis();
     apply(
-        new Command.InheritSubscription(
-            topic.id(), "golden-inherited", ConsumptionKind.LEASE, 3, now));
-    apply(new Command.InheritSubscription(topic.id(), "golden-offsets", ConsumptionKind.OFFSET, 0));
+        InheritSubscription.newBuilder()
+            .setTopicId(topic.id())
+            .setConsumerGroup("golden-inherited")
+            .setKindValue(ConsumptionKind.LEASE.code())
+            .setStartQueues(3)
+            .setStartMillis(now));
+    apply(
+        InheritSubscription.newBuilder()
+            .setTopicId(topic.id())
+            .setConsumerGroup("golden-offsets")
+            .setKindValue(ConsumptionKind.OFFSET.code()));
     long group = state.consumerGroup("golden-inherited").orElseThrow().id();
-    var at = new Subscription(topic.id(), group, NEW_QUEUE);
-    apply(new Command.AwaitMessageGroups(at, 0, List.of(11L, -13L)));
+
+    apply(
+        AwaitMessageGroups.newBuilder()
+            .setTopicId(topic.id())
+            .setConsumerGroupId(group)
+            .setQueue(NEW_QUEUE)
+            .addAllMessageGroupHashes(List.of(11L, -13L)));
     // For an earlier version of the topic, so that the rows stay.
-    apply(new Command.SubscriptionsInherited(topic.id(), 1));
+    apply(SubscriptionsInherited.newBuilder().setTopicId(topic.id()).setVersion(1));
   }
 
   /** Leaves a subscription in each stage: tentative, decided, announced, ended, and begun again. */
@@ -326,36 +433,33 @@ final class GoldenContent {
     startAtLatest("golden-decided", topic, 0, earlier);
     startAtLatest("golden-announced", topic, 0, earlier);
     long announced = state.consumerGroup("golden-announced").orElseThrow().id();
-    apply(new Command.SubscriptionAnnounced(topic.id(), announced));
+    apply(SubscriptionAnnounced.newBuilder().setTopicId(topic.id()).setConsumerGroupId(announced));
     for (String name : List.of("golden-ended", "golden-again")) {
       startAtLatest(name, topic, earlier);
-      apply(new Command.EndSubscription(name, topic.name()));
+      apply(EndSubscription.newBuilder().setConsumerGroup(name).setTopic(topic.name()));
     }
-    apply(new Command.SubscribeGroup("golden-again", topic.name()));
+    apply(subscription("golden-again", topic.name()));
   }
 
   private void startAtLatest(String group, Topic topic, long... startsMillis) {
-    apply(
-        new Command.CreateConsumerGroup(
-            group, new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, true)));
+    apply(new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, true).toProto(group));
     for (long millis : startsMillis) {
-      apply(new Command.StartSubscription(group, topic.name(), millis));
+      apply(
+          StartSubscription.newBuilder()
+              .setConsumerGroup(group)
+              .setTopic(topic.name())
+              .setStartMillis(millis));
     }
   }
 
   /** One of the dead letter topics exists, and the other has only its settings. */
   private void namesAndDeadLetterSettings() {
     String wide = "golden|" + "w".repeat(248);
-    apply(new Command.CreateConsumerGroup(wide, ConsumptionKind.LEASE));
-    replica.apply(
-        Reply.TopicSettings.class, new Command.CreateTopic("golden|wide", TopicType.NORMAL, 1, 0));
-    replica.apply(
-        Reply.TopicSettings.class,
-        new Command.CreateTopic("golden-chosen", TopicType.MIXED, 2, 0, 0, true));
-    apply(
-        new Command.PutDeadLetterSettings(
-            new DeadLetterSettings("%DLQ%golden-leases", THIRTY_DAYS_MILLIS, 1)));
-    apply(new Command.PutDeadLetterSettings(new DeadLetterSettings("%DLQ%" + wide, 0, 2)));
+    apply(ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto(wide));
+    create(newTopic("golden|wide", TopicType.NORMAL, 1));
+    create(newTopic("golden-chosen", TopicType.MIXED, 2).setBrokerChoosesQueue(true));
+    apply(new DeadLetterSettings("%DLQ%golden-leases", THIRTY_DAYS_MILLIS, 1).toProto());
+    apply(new DeadLetterSettings("%DLQ%" + wide, 0, 2).toProto());
   }
 
   /**
@@ -366,41 +470,67 @@ final class GoldenContent {
     String group = "golden-remoting";
     var records = new ByteBuffer[] {record(), record(), record()};
     int bytes = Stream.of(records).mapToInt(ByteBuffer::remaining).sum();
-    var batch = new Run(topic, 1, records.length, 0, bytes, List.of("golden-batch"));
+    var batch =
+        RunHeader.newBuilder()
+            .setTopic(topic)
+            .setQueue(1)
+            .setCount(records.length)
+            .setRecordBytes(bytes)
+            .addMessageIds("golden-batch")
+            .build();
     long first =
         replica
             .apply(
                 Reply.Stored.class,
-                new Command.SendMessages(
-                    new Command.ClientMessageIds("golden-client"), List.of(batch)),
+                Commands.of(SendMessages.newBuilder().setClientId("golden-client").addRuns(batch)),
                 records)
             .firstOffsets()
             .get(0);
-    var owner = new LockOwner("golden-client", "127.0.0.1");
-    replica.apply(Reply.Locked.class, new Command.LockQueues(group, topic, owner, List.of(0, 1)));
-    apply(new Command.UnlockQueues(group, topic, owner, List.of(0)));
-    apply(new Command.OpenGroupTopic(group, false));
-    apply(new Command.SendBack(group, topic, 1, first, 16, OptionalLong.empty()));
-    apply(new Command.SendBack(group, topic, 1, first + 1, 1, OptionalLong.of(0)));
-    apply(new Command.SendBack(group, topic, 1, first + 2, 2, OptionalLong.of(THIRTY_DAYS_MILLIS)));
-    apply(new Command.AdvanceTime());
+    var locks =
+        LockChange.newBuilder()
+            .setConsumerGroup(group)
+            .setTopic(topic)
+            .setClientId("golden-client")
+            .setAddress("127.0.0.1")
+            .addQueues(0);
+    replica.apply(
+        Reply.Locked.class,
+        LogCommand.newBuilder().setLockQueues(locks.clone().addQueues(1)).build());
+    replica.apply(Reply.Done.class, LogCommand.newBuilder().setUnlockQueues(locks).build());
+    apply(OpenGroupTopic.newBuilder().setConsumerGroup(group));
+    var back = SendBack.newBuilder().setConsumerGroup(group).setTopic(topic).setQueue(1);
+    apply(back.clone().setOffset(first).setReconsumeTimes(16));
+    apply(back.clone().setOffset(first + 1).setReconsumeTimes(1).setDelayMillis(0));
+    apply(
+        back.clone().setOffset(first + 2).setReconsumeTimes(2).setDelayMillis(THIRTY_DAYS_MILLIS));
+    apply(AdvanceTime.getDefaultInstance());
     for (String name : List.of(group, "golden-converted")) {
-      apply(new Command.SetOffsets(name, topic, List.of(new Command.Commit(1, 7, 0))));
+      apply(
+          SetOffsets.newBuilder()
+              .setConsumerGroup(name)
+              .setTopic(topic)
+              .addCommits(SetOffsets.Commit.newBuilder().setQueue(1).setOffset(7)));
     }
     apply(
-        new Command.ConvertConsumerGroup(
-            "golden-converted", ConsumerGroupSettings.of(ConsumptionKind.LEASE), List.of()));
+        ConvertConsumerGroup.newBuilder()
+            .setTo(ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto("golden-converted")));
   }
 
   /** Leaves a closed retry and a reserved one. */
   private void markedRetries() {
     String group = "golden-marked";
     for (int offset = 0; offset < 2; offset++) {
-      apply(new Command.SendBack(group, topic(TopicType.NORMAL), 0, offset, 1, OptionalLong.of(0)));
+      apply(
+          SendBack.newBuilder()
+              .setConsumerGroup(group)
+              .setTopic(topic(TopicType.NORMAL))
+              .setOffset(offset)
+              .setReconsumeTimes(1)
+              .setDelayMillis(0));
     }
-    apply(new Command.AdvanceTime());
-    apply(new Command.MarkRetries(group, List.of(0L), true));
-    apply(new Command.MarkRetries(group, List.of(1L), false));
+    apply(AdvanceTime.getDefaultInstance());
+    apply(MarkRetries.newBuilder().setConsumerGroup(group).addOffsets(0L).setConsumed(true));
+    apply(MarkRetries.newBuilder().setConsumerGroup(group).addOffsets(1L));
   }
 
   /**
@@ -410,39 +540,49 @@ final class GoldenContent {
   private void housekeeping() {
     String topic = "golden-purged";
     String group = "golden-paused";
-    replica.apply(
-        Reply.TopicSettings.class, new Command.CreateTopic(topic, TopicType.NORMAL, 1, 0));
+    create(newTopic(topic, TopicType.NORMAL, 1));
     var records = new ByteBuffer[] {record(), record(), record(), record()};
     var run =
-        new Run(
-            topic,
-            0,
-            records.length,
-            0,
-            Stream.of(records).mapToInt(ByteBuffer::remaining).sum(),
-            List.of());
-    replica.apply(
-        Reply.Stored.class,
-        new Command.SendMessages(
-            new Command.ProducerSequence(producer, 1, ++sequence), List.of(run)),
-        records);
+        RunHeader.newBuilder()
+            .setTopic(topic)
+            .setCount(records.length)
+            .setRecordBytes(Stream.of(records).mapToInt(ByteBuffer::remaining).sum())
+            .build();
+    replica.apply(Reply.Stored.class, Commands.of(nextBatch().addRuns(run)), records);
     long id = replica.replica().state().topic(topic).orElseThrow().id();
-    apply(new Command.TrimQueues(List.of(new Command.Trim(id, 0, 1, new Command.ByPurge()))));
-    apply(new Command.CreateConsumerGroup(group, ConsumptionKind.LEASE));
-    apply(new Command.SubscribeGroup(group, topic));
+    apply(
+        TrimQueues.newBuilder()
+            .addTrims(Trim.newBuilder().setTopicId(id).setToOffset(1).setPurge(true)));
+    apply(ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto(group));
+    apply(subscription(group, topic));
     LeaseId lease =
         lease(
-            group, topic, new FromCursor(1, 4, List.of(new Candidates(0, OffsetSet.range(1, 3)))));
+            group,
+            topic,
+            GrantLeases.Grant.newBuilder()
+                .setFromOffset(1)
+                .setToOffset(4)
+                .addCandidates(Commands.candidates(0, OffsetSet.range(1, 3)))
+                .build());
     var failure =
-        new Settlement(SettlementKind.DEAD_LETTER, lease, OffsetSet.EMPTY, 0, "golden error");
+        Commands.settlement(SettleLeases.Kind.DEAD_LETTER, lease, OffsetSet.EMPTY, 0)
+            .setError("golden error")
+            .build();
     replica.apply(
-        Reply.Settled.class, new Command.SettleLeases(group, topic, 0, 0, List.of(failure)));
+        Reply.Settled.class,
+        Commands.of(
+            SettleLeases.newBuilder()
+                .setConsumerGroup(group)
+                .setTopic(topic)
+                .addSettlements(failure)));
     for (int letter = 1; letter <= 2; letter++) {
       apply(
-          new Command.FinishDeadLetters(
-              group, 0, List.of(new Candidates(0, OffsetSet.of(letter))), letter == 2));
+          FinishDeadLetters.newBuilder()
+              .setConsumerGroup(group)
+              .addLetters(Commands.candidates(0, OffsetSet.of(letter)))
+              .setRedeliver(letter == 2));
     }
-    apply(new Command.PauseConsumerGroup(group, true));
+    apply(PauseConsumerGroup.newBuilder().setConsumerGroup(group).setPaused(true));
   }
 
   /** Removes g3, whose queue is consumed. */
@@ -450,10 +590,20 @@ final class GoldenContent {
     StateView state = replica.replica().state();
     long topic = state.topic(topic(TopicType.MIXED)).orElseThrow().id();
     long group = state.consumerGroup("golden-fifo").orElseThrow().id();
-    apply(new Command.EarlierQueuesConsumed(new Subscription(topic, group, NEW_QUEUE), 0));
-    apply(new Command.RemoveBrokerGroup("g3", state.catalogueVersion()));
+    apply(
+        EarlierQueuesConsumed.newBuilder()
+            .setTopicId(topic)
+            .setConsumerGroupId(group)
+            .setQueue(NEW_QUEUE));
+    apply(
+        RemoveBrokerGroup.newBuilder()
+            .setBrokerGroup("g3")
+            .setCheckedVersion(state.catalogueVersion()));
     place(List.of("g0", "g1"), List.of(0, 0, 1, -1, 0), List.of(0, 1, 2, NEW_QUEUE));
-    apply(new Command.RemoveBrokerGroup("g3", state.catalogueVersion()));
+    apply(
+        RemoveBrokerGroup.newBuilder()
+            .setBrokerGroup("g3")
+            .setCheckedVersion(state.catalogueVersion()));
   }
 
   private void place(List<String> groups, List<Integer> homes, List<Integer> heads) {
@@ -465,30 +615,37 @@ final class GoldenContent {
 
   private void startedOffsets() {
     Topic topic = replica.replica().state().topic(topic(TopicType.NORMAL)).orElseThrow();
+    apply(ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto("golden-popping"));
     apply(
-        new Command.CreateConsumerGroup(
-            "golden-popping", ConsumerGroupSettings.of(ConsumptionKind.LEASE)));
+        StartSubscription.newBuilder()
+            .setConsumerGroup("golden-popping")
+            .setTopic(topic.name())
+            .setStartMillis(1_234)
+            .setYoungMillis(600));
+    apply(AssignPops.newBuilder().setConsumerGroup("golden-popping"));
+    apply(StartOffsets.newBuilder().setConsumerGroup("golden-started").setTopic(topic.name()));
     apply(
-        new Command.StartSubscription("golden-popping", topic.name(), 1_234, OptionalLong.of(600)));
-    apply(new Command.AssignPops("golden-popping"));
-    apply(new Command.StartOffsets("golden-started", topic.name(), 0));
-    apply(new Command.NotePull("golden-seeking", topic.name(), 0, 1, 0));
-    apply(
-        new Command.CreateConsumerGroup(
-            "golden-imported", ConsumerGroupSettings.of(ConsumptionKind.LEASE)));
+        NotePull.newBuilder()
+            .setConsumerGroup("golden-seeking")
+            .setTopic(topic.name())
+            .setOffset(1));
+    apply(ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto("golden-imported"));
     long end = replica.replica().state().bounds(topic.id(), 0).endOffset();
     apply(
-        new Command.ImportOffsets(
-            "golden-imported", topic.name(), List.of(new Command.QueueOffset(0, end))));
+        ImportOffsets.newBuilder()
+            .setConsumerGroup("golden-imported")
+            .setTopic(topic.name())
+            .addOffsets(LogQueueOffset.newBuilder().setOffset(end)));
     apply(
-        new Command.ImportRetries(
-            "golden-imported",
-            topic.name(),
-            0,
-            List.of(new Command.ImportedRetry(end - 1, 2, 0, 0))));
+        ImportRetries.newBuilder()
+            .setConsumerGroup("golden-imported")
+            .setTopic(topic.name())
+            .addRetries(ImportRetries.Retry.newBuilder().setOffset(end - 1).setFailedAttempts(2)));
     apply(
-        new Command.SetOffsets(
-            "golden-started", topic.name(), List.of(new Command.Commit(0, 1, 0, topic.id()))));
+        SetOffsets.newBuilder()
+            .setConsumerGroup("golden-started")
+            .setTopic(topic.name())
+            .addCommits(SetOffsets.Commit.newBuilder().setOffset(1).setTopicId(topic.id())));
   }
 
   /** Seals a queue with two half messages. One stays in the outbox after its commit. */
@@ -501,40 +658,59 @@ final class GoldenContent {
     var moves = new Spread.Moves(List.of(-1, -1, 0), List.of(), -1, true, List.of(-1L, -1L, end));
     place(type, new Spread(0, List.of("g0"), List.of(0, 0, 0), List.of(2, 1), 0, moves));
     for (HeldId id : List.of(forwarded, waiting)) {
-      replica.apply(Reply.Stored.class, new Command.EndTransaction(topic(type), id, true));
+      replica.apply(
+          Reply.Stored.class,
+          Commands.of(
+              EndTransaction.newBuilder()
+                  .setTopic(topic(type))
+                  .setHeld(id.toProto())
+                  .setCommit(true)));
     }
-    apply(new Command.HeldForwarded(topicId, List.of(forwarded)));
+    apply(HeldForwarded.newBuilder().setTopicId(topicId).addHeld(forwarded.toProto()));
   }
 
   /** A topic with the setting, a growth, a send that is bound, and runs of two clients. */
   private void deduplicatedTopic() {
     String name = "golden-once";
-    replica.apply(
-        Reply.TopicSettings.class,
-        new Command.CreateTopic(name, TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON));
+    create(newTopic(name, TopicType.NORMAL, 1).setDeduplicationValue(Deduplication.ON.code()));
     Topic grown =
         replica
             .apply(
                 Reply.TopicSettings.class,
-                new Command.PlaceTopic(
-                    name,
-                    TopicType.NORMAL,
-                    0,
-                    0,
-                    Spread.ofWhole("g0", 2),
-                    OptionalLong.of(Command.PlaceTopic.WHOLE),
-                    false,
-                    Deduplication.ON,
-                    List.of()))
+                Commands.of(
+                    Spread.ofWhole("g0", 2)
+                        .newPlacement()
+                        .setTopic(name)
+                        .setTypeValue(TopicType.NORMAL.code())
+                        .setReplaces(Commands.WHOLE)
+                        .setDeduplicationValue(Deduplication.ON.code())))
             .topic();
     replica.apply(
-        Reply.Stored.class, new Command.LocateSend(name, 0, 2, "a", "m", OptionalInt.of(1)));
+        Reply.Stored.class,
+        Commands.of(
+            LocateSend.newBuilder()
+                .setTopic(name)
+                .setHeads(2)
+                .setClientId("a")
+                .setMessageId("m")
+                .setPosition(1)));
     ByteBuffer record = record();
-    var run = new Run(name, 1, 1, 0, record.remaining(), List.of("m"));
-    var ids = new Command.ClientMessageIds("a", List.of("b"), OptionalLong.of(grown.version()));
+    var run =
+        RunHeader.newBuilder()
+            .setTopic(name)
+            .setQueue(1)
+            .setCount(1)
+            .setRecordBytes(record.remaining())
+            .addMessageIds("m")
+            .build();
+    var ids =
+        SendMessages.newBuilder()
+            .setClientId("a")
+            .addLaterClientIds("b")
+            .setTopicVersion(grown.version());
     replica.apply(
         Reply.Stored.class,
-        new Command.SendMessages(ids, List.of(run, run)),
+        Commands.of(ids.addAllRuns(List.of(run, run))),
         record,
         record.duplicate());
   }
@@ -542,63 +718,94 @@ final class GoldenContent {
   /** A normal topic takes a half message that has a schedule, and then becomes mixed. */
   private void changedType() {
     String name = "golden-changed";
-    replica.apply(Reply.TopicSettings.class, new Command.CreateTopic(name, TopicType.NORMAL, 1, 0));
+    create(newTopic(name, TopicType.NORMAL, 1));
     ByteBuffer record = record();
     var placing = new Placing(0, true, 86_400_000, new CheckSchedule(60_000, 300), true);
-    var run = new Run(name, 0, 1, 0, record.remaining(), List.of("scheduled"), placing);
+    var run =
+        placing
+            .newRun()
+            .setTopic(name)
+            .setCount(1)
+            .setRecordBytes(record.remaining())
+            .addMessageIds("scheduled")
+            .build();
     replica.apply(
         Reply.Stored.class,
-        new Command.SendMessages(new Command.ClientMessageIds("golden-client"), List.of(run)),
+        Commands.of(SendMessages.newBuilder().setClientId("golden-client").addRuns(run)),
         record);
-    replica.apply(Reply.TopicSettings.class, new Command.AlterTopic(name, TopicType.MIXED));
+    replica.apply(
+        Reply.TopicSettings.class,
+        Commands.of(
+            PutTopic.newBuilder()
+                .setAlter(true)
+                .setRetentionMillis(Commands.SAME_RETENTION)
+                .setTopic(name)
+                .setTypeValue(TopicType.MIXED.code())));
   }
 
   /** A name with a subscriber and a suspended lease. */
   private void liteTopic() {
     String name = topic(TopicType.LITE);
-    replica.apply(
-        Reply.TopicSettings.class,
-        new Command.CreateTopic(
-            name,
-            TopicType.LITE,
-            1,
-            0,
-            0,
-            false,
-            Deduplication.DEFAULT,
-            Limits.MAX_LITE_EXPIRY_MILLIS));
+    create(newTopic(name, TopicType.LITE, 1).setLiteExpiryMillis(Limits.MAX_LITE_EXPIRY_MILLIS));
     apply(
-        new Command.CreateConsumerGroup(
-            name, ConsumerGroupSettings.of(ConsumptionKind.LEASE).boundTo(LiteBinding.to(name))));
+        ConsumerGroupSettings.of(ConsumptionKind.LEASE)
+            .boundTo(LiteBinding.to(name))
+            .toProto(name));
     apply(
-        new Command.SubscribeNames(
-            name, name, "c", List.of("a"), List.of(), false, LiteStart.FIRST));
+        SubscribeNames.newBuilder()
+            .setConsumerGroup(name)
+            .setTopic(name)
+            .setClientId("c")
+            .addAdded("a")
+            .setStart(LiteStart.newBuilder().setKind(LiteStart.Kind.FIRST)));
     ByteBuffer record = record();
-    Run run = new Run(name, 0, 1, 0, record.remaining(), List.of("m")).withLiteNames(List.of("a"));
+    RunHeader run =
+        RunHeader.newBuilder()
+            .setTopic(name)
+            .setCount(1)
+            .setRecordBytes(record.remaining())
+            .addMessageIds("m")
+            .addLiteNames("a")
+            .build();
     replica.apply(
         Reply.Stored.class,
-        new Command.SendMessages(new Command.ClientMessageIds("a"), List.of(run)),
+        Commands.of(SendMessages.newBuilder().setClientId("a").addRuns(run)),
         record);
-    var grant = new Command.FromNames(List.of(new Command.Candidates(1, OffsetSet.of(0))));
+    var grant =
+        GrantLeases.Grant.newBuilder()
+            .setFromNames(true)
+            .addCandidates(Commands.candidates(1, OffsetSet.of(0)))
+            .build();
     Reply.Leased leased =
         replica.apply(
             Reply.Leased.class,
-            new Command.GrantLeases(
-                name, name, 0, 0, "c", "", Limits.MAX_INVISIBLE_MILLIS, List.of(grant)));
+            Commands.of(
+                GrantLeases.newBuilder()
+                    .setConsumerGroup(name)
+                    .setTopic(name)
+                    .setClientId("c")
+                    .setInvisibleMillis(Limits.MAX_INVISIBLE_MILLIS)
+                    .addGrants(grant)));
     var suspend =
-        new Command.Settlement(
-            Command.SettlementKind.SUSPEND,
-            leased.leases().get(0).id(),
-            OffsetSet.EMPTY,
-            Limits.MAX_INVISIBLE_MILLIS);
+        Commands.settlement(
+                SettleLeases.Kind.SUSPEND,
+                leased.leases().get(0).id(),
+                OffsetSet.EMPTY,
+                Limits.MAX_INVISIBLE_MILLIS)
+            .build();
     replica.apply(
-        Reply.Settled.class, new Command.SettleLeases(name, name, 0, 0, List.of(suspend)));
+        Reply.Settled.class,
+        Commands.of(
+            SettleLeases.newBuilder()
+                .setConsumerGroup(name)
+                .setTopic(name)
+                .addSettlements(suspend)));
   }
 
   /** Stores a body of each method in a queue, and as a half message. */
   private void compressedBodies() {
     String name = "golden-compressed";
-    replica.apply(Reply.TopicSettings.class, new Command.CreateTopic(name, TopicType.MIXED, 1, 0));
+    create(newTopic(name, TopicType.MIXED, 1));
     byte[] plain =
         Message.newBuilder()
             .setMessageId("compressed")
@@ -619,13 +826,16 @@ final class GoldenContent {
       byte[] stored = CompressedRecords.smallest(plain, body.build());
       for (Placing placing : List.of(Placing.AT_ONCE, Placing.onCommit(86_400_000))) {
         var run =
-            new Run(name, 0, 1, 0, 1 + plain.length, List.of(), placing)
-                .storedAs(1 + stored.length);
+            placing
+                .newRun()
+                .setTopic(name)
+                .setCount(1)
+                .setRecordBytes(1 + stored.length)
+                .setSavedBytes(plain.length - stored.length);
         replica.apply(
             Reply.Stored.class,
-            new Command.SendMessages(
-                new Command.ProducerSequence(producer, 1, ++sequence), List.of(run)),
-            ByteBuffer.allocate(run.storedBytes()).put((byte) stored.length).put(stored).flip());
+            Commands.of(nextBatch().addRuns(run)),
+            ByteBuffer.allocate(run.getRecordBytes()).put((byte) stored.length).put(stored).flip());
       }
     }
   }
@@ -633,32 +843,66 @@ final class GoldenContent {
   /** Changes how the topic of a type is spread. */
   void place(TopicType type, Spread spread) {
     Topic topic = replica.replica().state().topic(topic(type)).orElseThrow();
-    long version = topic.spread().map(Spread::version).orElse(Command.PlaceTopic.WHOLE);
+    long version = topic.spread().map(Spread::version).orElse(Commands.WHOLE);
     replica.apply(
         Reply.TopicSettings.class,
-        new Command.PlaceTopic(
-            topic.name(),
-            type,
-            topic.retentionMillis(),
-            topic.retentionBytes(),
-            spread,
-            OptionalLong.of(version)));
+        Commands.of(
+            spread
+                .newPlacement()
+                .setTopic(topic.name())
+                .setTypeValue(type.code())
+                .setRetentionMillis(topic.retentionMillis())
+                .setRetentionBytes(topic.retentionBytes())
+                .setReplaces(version)));
   }
 
-  private void apply(Command command) {
-    replica.apply(Reply.Done.class, command);
+  private SendMessages.Builder nextBatch() {
+    return SendMessages.newBuilder()
+        .setProducer(
+            ProducerSequence.newBuilder()
+                .setProducerId(producer)
+                .setEpoch(1)
+                .setSequence(++sequence));
+  }
+
+  private static PutTopic.Builder newTopic(String name, TopicType type, int queues) {
+    return PutTopic.newBuilder().setTopic(name).setTypeValue(type.code()).setQueues(queues);
+  }
+
+  private static SubscribeGroup.Builder subscription(String group, String topic) {
+    return SubscribeGroup.newBuilder().setConsumerGroup(group).setTopic(topic);
+  }
+
+  private void create(PutTopic.Builder topic) {
+    replica.apply(Reply.TopicSettings.class, Commands.of(topic));
+  }
+
+  private void apply(com.google.protobuf.Message.Builder command) {
+    apply(command.build());
+  }
+
+  private void apply(com.google.protobuf.Message command) {
+    replica.apply(Reply.Done.class, Commands.of(command));
   }
 
   /** Creates committed offsets, and a group whose offset was reset. */
   private void offsets() {
     String topic = topic(TopicType.NORMAL);
-    replica.apply(
-        Reply.Done.class,
-        new Command.CommitOffsets(
-            "golden-offsets", topic, 0, List.of(new QueueOffset(0, 40), new QueueOffset(1, 7))));
+    apply(
+        CommitOffsets.newBuilder()
+            .setConsumerGroup("golden-offsets")
+            .setTopic(topic)
+            .addAllOffsets(
+                List.of(
+                    LogQueueOffset.newBuilder().setOffset(40).build(),
+                    LogQueueOffset.newBuilder().setQueue(1).setOffset(7).build())));
     replica.apply(
         Optional.of(new CommandOrigin(77, 3)),
         Reply.Epoch.class,
-        new Command.SeekOffsets("golden-offsets", topic, List.of(new QueueOffset(0, 10))));
+        Commands.of(
+            SeekOffsets.newBuilder()
+                .setConsumerGroup("golden-offsets")
+                .setTopic(topic)
+                .addOffsets(LogQueueOffset.newBuilder().setOffset(10))));
   }
 }

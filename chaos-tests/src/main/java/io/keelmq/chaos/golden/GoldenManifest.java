@@ -1,9 +1,11 @@
 package io.keelmq.chaos.golden;
 
+import com.google.common.base.CaseFormat;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.CommandLevels;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Spread;
@@ -15,6 +17,7 @@ import io.keelmq.broker.state.model.StateRecords.Progress;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.log.LogCommand;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -183,7 +186,9 @@ final class GoldenManifest {
                       .forEach(run -> line("  outbox of queue %d has %s", due.queue(), run.id())));
     }
     for (var id : state.messageIds(topic.id(), Optional.empty(), MOST).ids()) {
-      line("  id %s %s queue %d offset %d", id.clientId(), id.messageId(), id.queue(), id.offset());
+      line(
+          "  id %s %s queue %d offset %d",
+          id.getClientId(), id.getMessageId(), id.getQueue(), id.getOffset());
     }
   }
 
@@ -329,13 +334,23 @@ final class GoldenManifest {
         continue;
       }
       for (var placed : LogEntryBytes.decode(index, entry.get()).commands()) {
-        int level = placed.command().neededLevel();
+        int level = CommandLevels.needed(placed.command());
         if (level >= COMMANDS_FROM_LEVEL) {
-          line(
-              "entry %d %s of level %d", index, placed.command().getClass().getSimpleName(), level);
+          line("entry %d %s of level %d", index, name(placed.command()), level);
         }
       }
     }
+  }
+
+  /** The name that the manifests have for a command. */
+  private static String name(LogCommand command) {
+    return switch (command.getCommandCase()) {
+      case PUT_TOPIC -> command.getPutTopic().getAlter() ? "AlterTopic" : "CreateTopic";
+      case PUT_CONSUMER_GROUP -> "CreateConsumerGroup";
+      case RAISE_FEATURE_LEVEL -> "RaiseLevel";
+      default ->
+          CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, command.getCommandCase().name());
+    };
   }
 
   private void rest() {

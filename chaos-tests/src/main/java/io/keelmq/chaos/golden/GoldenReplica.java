@@ -8,7 +8,6 @@ import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.RaftReplicaOptions;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.common.HostPort;
@@ -17,6 +16,7 @@ import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.server.SystemScheduler;
+import io.keelmq.v1.log.LogCommand;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -103,13 +103,16 @@ final class GoldenReplica implements AutoCloseable {
     return replica;
   }
 
-  <R extends Reply> R apply(Class<R> expected, Command command, ByteBuffer... records) {
+  <R extends Reply> R apply(Class<R> expected, LogCommand command, ByteBuffer... records) {
     return apply(Optional.empty(), expected, command, records);
   }
 
   /** Proposes a command and returns the reply after it was applied. */
   <R extends Reply> R apply(
-      Optional<CommandOrigin> origin, Class<R> expected, Command command, ByteBuffer... records) {
+      Optional<CommandOrigin> origin,
+      Class<R> expected,
+      LogCommand command,
+      ByteBuffer... records) {
     var done = new CompletableFuture<ProposalOutcome>();
     replica.propose(new Proposal(origin, command, List.of(records), done::complete));
     ProposalOutcome outcome = await(done);

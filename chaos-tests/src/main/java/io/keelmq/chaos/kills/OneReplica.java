@@ -9,7 +9,7 @@ import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.RaftReplicaOptions;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
@@ -17,6 +17,12 @@ import io.keelmq.common.HostPort;
 import io.keelmq.local.Waiting;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.server.Scheduler;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.ProducerSequence;
+import io.keelmq.v1.log.PutTopic;
+import io.keelmq.v1.log.RaiseFeatureLevel;
+import io.keelmq.v1.log.RunHeader;
+import io.keelmq.v1.log.SendMessages;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -94,7 +100,13 @@ final class OneReplica implements AutoCloseable {
     replica.prepare(plan);
     replica.start(plan.clusterId());
     lead();
-    apply(new Command.CreateTopic(TOPIC, TopicType.NORMAL, 1, 0), List.of());
+    apply(
+        Commands.of(
+            PutTopic.newBuilder()
+                .setTopic(TOPIC)
+                .setTypeValue(TopicType.NORMAL.code())
+                .setQueues(1)),
+        List.of());
   }
 
   void lead() throws IOException {
@@ -107,9 +119,18 @@ final class OneReplica implements AutoCloseable {
   void send(int number) throws IOException {
     byte[] record = record(number);
     apply(
-        new Command.SendMessages(
-            new Command.ProducerSequence("p1", 1, number),
-            List.of(new Command.Run(TOPIC, 0, 1, 0, record.length, List.of()))),
+        Commands.of(
+            SendMessages.newBuilder()
+                .setProducer(
+                    ProducerSequence.newBuilder()
+                        .setProducerId("p1")
+                        .setEpoch(1)
+                        .setSequence(number))
+                .addRuns(
+                    RunHeader.newBuilder()
+                        .setTopic(TOPIC)
+                        .setCount(1)
+                        .setRecordBytes(record.length))),
         List.of(ByteBuffer.wrap(record)));
   }
 
@@ -119,20 +140,48 @@ final class OneReplica implements AutoCloseable {
 
   /** Creates the topic whose messages expire; raises the group's level for it first. */
   void beginPassing() throws IOException {
-    apply(new Command.RaiseLevel(Feature.RELOCATED_BODIES.level(), "failpoints"), List.of());
-    apply(new Command.CreateTopic(PASSING, TopicType.NORMAL, 1, 0, PASSING_KEPT), List.of());
+    apply(
+        Commands.of(
+            RaiseFeatureLevel.newBuilder()
+                .setLevel(Feature.RELOCATED_BODIES.level())
+                .setSoftwareVersion("failpoints")),
+        List.of());
+    apply(
+        Commands.of(
+            PutTopic.newBuilder()
+                .setTopic(PASSING)
+                .setTypeValue(TopicType.NORMAL.code())
+                .setQueues(1)
+                .setRetentionBytes(PASSING_KEPT)),
+        List.of());
   }
 
   /** Sends a message that soon expires; numbered like those of {@link #send}. */
   void sendPassing(int number) throws IOException {
     apply(
-        new Command.SendMessages(
-            new Command.ProducerSequence("p2", 1, number),
-            List.of(new Command.Run(PASSING, 0, 1, 0, PASSING_BYTES, List.of()))),
+        Commands.of(
+            SendMessages.newBuilder()
+                .setProducer(
+                    ProducerSequence.newBuilder()
+                        .setProducerId("p2")
+                        .setEpoch(1)
+                        .setSequence(number))
+                .addRuns(
+                    RunHeader.newBuilder()
+                        .setTopic(PASSING)
+                        .setCount(1)
+                        .setRecordBytes(PASSING_BYTES))),
         List.of(ByteBuffer.allocate(PASSING_BYTES)));
   }
 
-  private void apply(Command command, List<ByteBuffer> records) throws IOException {
+  private static LogCommand send(String producer, int sequence, String topic, int bytes) {
+    var batch =
+        ProducerSequence.newBuilder().setProducerId(producer).setEpoch(1).setSequence(sequence);
+    var run = RunHeader.newBuilder().setTopic(topic).setCount(1).setRecordBytes(bytes);
+    return Commands.of(SendMessages.newBuilder().setProducer(batch).addRuns(run));
+  }
+
+  private void apply(LogCommand command, List<ByteBuffer> records) throws IOException {
     var done = new CompletableFuture<ProposalOutcome>();
     replica.propose(new Proposal(Optional.empty(), command, records, done::complete));
     ProposalOutcome outcome = await(done);

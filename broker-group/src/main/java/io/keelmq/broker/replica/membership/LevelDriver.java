@@ -9,9 +9,10 @@ import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.v1.log.RaiseFeatureLevel;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -176,7 +177,8 @@ public final class LevelDriver {
     proposer.accept(
         new Proposal(
             Optional.empty(),
-            new Command.RaiseLevel(level, own.software()),
+            Commands.of(
+                RaiseFeatureLevel.newBuilder().setLevel(level).setSoftwareVersion(own.software())),
             List.of(),
             outcome -> timer.execute(() -> ended(level, outcome)),
             OptionalLong.of(term)));

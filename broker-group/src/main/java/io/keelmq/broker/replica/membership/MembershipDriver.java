@@ -16,10 +16,15 @@ import io.keelmq.broker.replica.membership.MembershipPlanner.RaftGroup;
 import io.keelmq.broker.replica.membership.MembershipPlanner.Step;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.server.Timing;
+import io.keelmq.v1.log.AdvanceTime;
+import io.keelmq.v1.log.JoinReplica;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.RecordMembers;
+import io.keelmq.v1.log.ReplicaLeft;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -178,8 +183,12 @@ public final class MembershipDriver {
         () ->
             propose(
                 Optional.empty(),
-                new Command.JoinReplica(
-                    self.node(), self.raftAddress(), self.clientAddress(), arrival.bootId()),
+                Commands.of(
+                    JoinReplica.newBuilder()
+                        .setNode(self.node())
+                        .setRaftAddress(self.raftAddress())
+                        .setClientAddress(self.clientAddress())
+                        .setBootId(arrival.bootId())),
                 done::complete));
   }
 
@@ -193,17 +202,19 @@ public final class MembershipDriver {
   /** See {@link io.keelmq.broker.Membership#change}. */
   void change(
       CommandOrigin origin,
-      Command.Membership change,
+      LogCommand change,
       boolean force,
       CompletableFuture<ProposalOutcome> done) {
     if (!leads(done)) {
       return;
     }
     Optional<Refused> loss = Optional.empty();
-    if (change instanceof Command.RetireReplica retire && !force) {
-      loss = lossOfMajority(retire.node(), "Bring the others back first, or use --force");
-    } else if (change instanceof Command.DemoteReplica demote) {
-      loss = lossOfMajority(demote.node(), "Bring the others back first");
+    if (change.hasRetireReplica() && !force) {
+      loss =
+          lossOfMajority(
+              change.getRetireReplica().getNode(), "Bring the others back first, or use --force");
+    } else if (change.hasDemoteReplica()) {
+      loss = lossOfMajority(change.getDemoteReplica().getNode(), "Bring the others back first");
     }
     if (loss.isPresent()) {
       done.completeExceptionally(loss.get());
@@ -240,15 +251,19 @@ public final class MembershipDriver {
       next.run();
       return;
     }
-    var founders = new ArrayList<Command.Founder>();
+    var founders = new ArrayList<RecordMembers.Founder>();
     for (Member member : identity.plan().members()) {
       founders.add(
-          new Command.Founder(
-              member.node(), member.raftAddress(), member.clientAddress(), member.incarnation()));
+          RecordMembers.Founder.newBuilder()
+              .setNode(member.node())
+              .setRaftAddress(member.raftAddress())
+              .setClientAddress(member.clientAddress())
+              .setIncarnation(member.incarnation())
+              .build());
     }
     propose(
         Optional.empty(),
-        new Command.RecordMembers(founders),
+        Commands.of(RecordMembers.newBuilder().addAllFounders(founders)),
         outcome -> {
           if (outcome instanceof ProposalOutcome.Applied applied
               && applied.reply() instanceof Reply.Done) {
@@ -260,7 +275,7 @@ public final class MembershipDriver {
   }
 
   private void propose(
-      Optional<CommandOrigin> origin, Command command, Consumer<ProposalOutcome> done) {
+      Optional<CommandOrigin> origin, LogCommand command, Consumer<ProposalOutcome> done) {
     proposer.accept(new Proposal(origin, command, List.of(), done));
   }
 
@@ -304,7 +319,7 @@ public final class MembershipDriver {
    */
   private void wakeCatchUp() {
     if (awaitsVoter && awaitedVoter) {
-      propose(Optional.empty(), new Command.AdvanceTime(), outcome -> {});
+      propose(Optional.empty(), Commands.of(AdvanceTime.getDefaultInstance()), outcome -> {});
     }
     awaitedVoter = awaitsVoter;
   }
@@ -378,12 +393,12 @@ public final class MembershipDriver {
     }
     busy = true;
     if (step instanceof Step.Propose proposal
-        && proposal.command() instanceof Command.ReplicaLeft left
-        && left.incarnation() != 0) {
+        && proposal.command().getReplicaLeft().getIncarnation() != 0) {
+      ReplicaLeft left = proposal.command().getReplicaLeft();
       LOG.warn(
           "the former incarnation of {} answers again: replacement cancelled, incarnation={}",
-          left.node(),
-          left.incarnation());
+          left.getNode(),
+          left.getIncarnation());
     } else {
       LOG.info("members change, step={}", step);
     }
@@ -423,13 +438,13 @@ public final class MembershipDriver {
         });
   }
 
-  private void proposed(Command command, ProposalOutcome outcome) {
+  private void proposed(LogCommand command, ProposalOutcome outcome) {
     timer.execute(
         () -> {
           busy = false;
           if (outcome instanceof ProposalOutcome.Applied) {
-            if (command instanceof Command.ReplicaVotes votes) {
-              beginNewTerm(votes.node());
+            if (command.hasReplicaVotes()) {
+              beginNewTerm(command.getReplicaVotes().getNode());
             }
             step();
           }

@@ -5,9 +5,9 @@ import io.keelmq.broker.Membership.Arrival;
 import io.keelmq.broker.Membership.Standing;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Refused;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -41,7 +41,7 @@ public final class MembershipInbox {
   }
 
   public CompletableFuture<ProposalOutcome> change(
-      CommandOrigin origin, Command.Membership change, boolean force) {
+      CommandOrigin origin, LogCommand change, boolean force) {
     return onTimer(done -> membership.change(origin, change, force, done));
   }
 

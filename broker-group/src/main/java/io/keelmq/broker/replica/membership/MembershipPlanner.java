@@ -3,8 +3,11 @@ package io.keelmq.broker.replica.membership;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.common.HostPort;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.ReplicaLeft;
+import io.keelmq.v1.log.ReplicaVotes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +59,13 @@ final class MembershipPlanner {
     }
 
     /** Updates the rows to match Raft's configuration. */
-    record Propose(Command command) implements Step {}
+    record Propose(LogCommand command) implements Step {
+      /** One line, for the log. */
+      @Override
+      public String toString() {
+        return "Propose[" + Commands.describe(command) + "]";
+      }
+    }
 
     /** The leader itself must leave, so it transfers leadership first. */
     record TransferLeadership() implements Step {}
@@ -89,7 +98,8 @@ final class MembershipPlanner {
       }
     }
     if (raft.peers().stream().noneMatch(peer -> peer.getEndpoint().equals(address))) {
-      return Optional.of(new Step.Propose(new Command.ReplicaLeft(memberRecord.node(), 0)));
+      return Optional.of(
+          new Step.Propose(Commands.of(ReplicaLeft.newBuilder().setNode(memberRecord.node()))));
     }
     List<PeerId> left =
         raft.peers().stream().filter(peer -> !peer.getEndpoint().equals(address)).toList();
@@ -107,7 +117,11 @@ final class MembershipPlanner {
     PeerId joining = peer(memberRecord, memberRecord.joining());
     if (raft.peers().contains(joining)) {
       return Optional.of(
-          new Step.Propose(new Command.ReplicaVotes(memberRecord.node(), memberRecord.joining())));
+          new Step.Propose(
+              Commands.of(
+                  ReplicaVotes.newBuilder()
+                      .setNode(memberRecord.node())
+                      .setIncarnation(memberRecord.joining()))));
     }
     Optional<Step> stray = strayLearner(memberRecord, raft);
     if (stray.isPresent()) {
@@ -144,7 +158,10 @@ final class MembershipPlanner {
         isLearner
             ? new Step.RemoveLearner(joining)
             : new Step.Propose(
-                new Command.ReplicaLeft(memberRecord.node(), memberRecord.joining())));
+                Commands.of(
+                    ReplicaLeft.newBuilder()
+                        .setNode(memberRecord.node())
+                        .setIncarnation(memberRecord.joining()))));
   }
 
   /** An incarnation that joined as a learner and was replaced before it became a voter. */

@@ -6,18 +6,19 @@ import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.codec.LogEntryBytes.Decoded;
-import io.keelmq.broker.state.codec.LogEntryBytes.Placed;
 import io.keelmq.broker.state.machine.BrokerState;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.CommandLevels;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.raftlog.SegmentedLog;
+import io.keelmq.v1.log.LogCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -163,11 +164,11 @@ public final class ApplyLoop {
     var results = new ArrayList<Reply>(entry.commands().size());
     // Check all commands first: the rows of a partly applied entry must never be committed.
     entry.commands().forEach(placed -> requireUnderstood(index, placed.command()));
-    for (Placed placed : entry.commands()) {
-      Outcome outcome = state.apply(info, placed.origin(), placed.command());
+    for (PlacedCommand placed : entry.commands()) {
+      Outcome outcome = state.apply(info, placed.origin(), placed);
       results.add(outcome.reply());
       effects.addAll(outcome.effects());
-      if (placed.command() instanceof Command.RaiseLevel) {
+      if (placed.command().hasRaiseFeatureLevel()) {
         markLevel();
       }
     }
@@ -196,12 +197,12 @@ public final class ApplyLoop {
   }
 
   /** A version without support for a command could mistake it for another one. */
-  private void requireUnderstood(long index, Command command) {
-    int level = command.understoodFrom();
+  private void requireUnderstood(long index, LogCommand command) {
+    int level = CommandLevels.understoodFrom(command);
     if (level > version.levels().most()) {
       String raisedBy =
-          command instanceof Command.RaiseLevel raise
-              ? raise.softwareVersion()
+          command.hasRaiseFeatureLevel()
+              ? command.getRaiseFeatureLevel().getSoftwareVersion()
               : state.features().raisedBy();
       UnsupportedLevelException.require(
           version, new Features(level, raisedBy, index), "log entry " + index);

@@ -2,8 +2,9 @@ package io.keelmq.broker.replica.replication;
 
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.v1.log.AdvanceTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -11,9 +12,9 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Advances log time. When a deadline is due, the leader proposes {@link Command.AdvanceTime}, one
- * at a time and at most ten a second; none in an idle group. Only if a command left some of the due
- * work undone, the next one follows without a pause.
+ * Advances log time. When a deadline is due, the leader proposes {@link AdvanceTime}, one at a time
+ * and at most ten a second; none in an idle group. Only if a command left some of the due work
+ * undone, the next one follows without a pause.
  *
  * <p>Every replica remembers the earliest deadline that was reported to it, so a new leader
  * continues where the old one stopped. Deadlines from before this process started are not known, so
@@ -93,7 +94,11 @@ public final class DeadlineTicker {
     }
     // Not under this object's lock: the outcome may be reported immediately.
     proposer.accept(
-        new Proposal(Optional.empty(), new Command.AdvanceTime(), List.of(), this::ended));
+        new Proposal(
+            Optional.empty(),
+            Commands.of(AdvanceTime.getDefaultInstance()),
+            List.of(),
+            this::ended));
   }
 
   private synchronized boolean takeDue() {

@@ -2,9 +2,12 @@ package io.keelmq.broker.replica.replication;
 
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
-import io.keelmq.broker.state.codec.CommandEncoder;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.codec.LogEntryBytes;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.RelocatedBody;
+import io.keelmq.v1.log.RunHeader;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -28,28 +31,26 @@ public final class PendingCommand {
   public PendingCommand(Proposal proposal) {
     requireRecordsOfRuns(proposal);
     this.proposal = proposal;
-    this.encoded = CommandEncoder.encode(proposal.origin(), proposal.command());
+    this.encoded = LogEntryBytes.logged(proposal.origin(), proposal.command());
     // Includes the tag and length of the command inside the header; inexact by a few bytes.
     this.bytes = encoded.getSerializedSize() + 6 + proposal.recordBytes();
     this.settled = settledMessages(proposal.command());
     this.weight = Math.max(1, sentMessages(proposal.command()));
   }
 
-  private static int sentMessages(Command command) {
+  private static int sentMessages(LogCommand command) {
     int messages = 0;
-    if (command instanceof Command.SendMessages send) {
-      for (Command.Run run : send.runs()) {
-        messages += run.count();
-      }
+    for (RunHeader run : command.getSendMessages().getRunsList()) {
+      messages += run.getCount();
     }
     return messages;
   }
 
-  private static long settledMessages(Command command) {
+  private static long settledMessages(LogCommand command) {
     long messages = 0;
-    if (command instanceof Command.SettleLeases settle) {
-      for (Command.Settlement each : settle.settlements()) {
-        messages += each.offsets().size();
+    if (command.hasSettleLeases()) {
+      for (SettleLeases.Settlement each : command.getSettleLeases().getSettlementsList()) {
+        messages += OffsetSet.sizeOf(each.getOffsets());
       }
     }
     return messages;
@@ -57,15 +58,18 @@ public final class PendingCommand {
 
   private static void requireRecordsOfRuns(Proposal proposal) {
     long declared = 0;
-    if (proposal.command() instanceof Command.SendMessages send) {
-      for (Command.Run run : send.runs()) {
-        if (run.storedBytes() < 0) {
-          throw new IllegalArgumentException("a run of " + run.storedBytes() + " bytes");
+    if (proposal.command().hasSendMessages()) {
+      for (RunHeader run : proposal.command().getSendMessages().getRunsList()) {
+        if (run.getRecordBytes() < 0) {
+          throw new IllegalArgumentException("a run of " + run.getRecordBytes() + " bytes");
         }
-        declared += run.storedBytes();
+        declared += run.getRecordBytes();
       }
-    } else if (proposal.command() instanceof Command.RelocateBodies relocate) {
-      declared = relocate.bodies().stream().mapToLong(Command.Body::bytes).sum();
+    } else if (proposal.command().hasRelocateBodies()) {
+      declared =
+          proposal.command().getRelocateBodies().getBodiesList().stream()
+              .mapToLong(RelocatedBody::getRecordBytes)
+              .sum();
     }
     if (declared != proposal.recordBytes()) {
       throw new IllegalArgumentException(

@@ -8,7 +8,7 @@ import io.keelmq.broker.ProposalOutcome.Reason;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.CommandLevels;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.common.Sizes;
 import io.keelmq.server.Scheduler;
@@ -154,7 +154,7 @@ public final class Proposer {
       proposal.done().accept(notLeader());
       return;
     }
-    if (!proposal.records().isEmpty() && !(proposal.command() instanceof Command.RelocateBodies)) {
+    if (!proposal.records().isEmpty() && !proposal.command().hasRelocateBodies()) {
       // Only new bodies are refused. Commands that settle or delete messages need little space and
       // may free some. Relocations are proposed only if they free space.
       Optional<String> full = diskFull.get();
@@ -164,7 +164,7 @@ public final class Proposer {
         return;
       }
     }
-    int level = proposal.command().neededLevel();
+    int level = CommandLevels.needed(proposal.command());
     if (level > LevelRange.FIRST && !state.features().reaches(level)) {
       // Replicas that cannot read the command would stop.
       proposal.done().accept(levelTooLow(level, state.features().level()));
@@ -200,7 +200,7 @@ public final class Proposer {
         return false;
       }
       for (PendingCommand command : commands) {
-        if (command.proposal().command() instanceof Command.FollowClocks) {
+        if (command.proposal().command().hasFollowClocks()) {
           // The commands that wait get the new time.
           queue.addFirst(command);
         } else {

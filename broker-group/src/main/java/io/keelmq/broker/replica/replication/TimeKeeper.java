@@ -5,9 +5,12 @@ import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.replica.replication.ClockPoll.Range;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Timeline;
+import io.keelmq.v1.log.AdvanceTime;
+import io.keelmq.v1.log.FollowClocks;
+import io.keelmq.v1.log.LogCommand;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -23,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the time of a group at that of a majority of its voters' clocks. Every replica reads these
  * clocks, and the leader acts on a difference: it corrects a small one gradually, and proposes
- * {@link Command.FollowClocks} for a large one.
+ * {@link FollowClocks} for a large one.
  *
  * <p>After its start, a replica does not know for how long the group was down, until log time and a
  * majority of the clocks agree. If it leads before that, its proposals wait for a reading, so that
@@ -60,7 +63,7 @@ public final class TimeKeeper {
     boolean hasCaughtUp();
 
     /** Proposes a command, which goes before those that wait. */
-    void propose(Command command, Consumer<ProposalOutcome> done);
+    void propose(LogCommand command, Consumer<ProposalOutcome> done);
 
     /** Called when {@link TimeKeeper#isWaiting} has become false. */
     void resume();
@@ -252,7 +255,7 @@ public final class TimeKeeper {
       group.resume();
     }
     if (leads && !clock.isUnset() && clock.now() - state.applied().timeMillis() > QUIET_MILLIS) {
-      propose(new Command.AdvanceTime());
+      propose(Commands.of(AdvanceTime.getDefaultInstance()));
     }
   }
 
@@ -282,9 +285,12 @@ public final class TimeKeeper {
     boolean canRecord = state.features().allows(Feature.TIME_JUMPS);
     if (canRecord && (!isClose || (timeline.restored() && settled))) {
       clock.slew(0);
-      propose(
-          new Command.FollowClocks(
-              timeline.version(), missingMillis, settled ? OptionalLong.empty() : downSince()));
+      var follow =
+          FollowClocks.newBuilder().setVersion(timeline.version()).setMillis(missingMillis);
+      if (!settled) {
+        downSince().ifPresent(follow::setDownSinceMillis);
+      }
+      propose(Commands.of(follow));
     } else if (!settled
         && missingMillis > LEAST_JUMP_MILLIS
         && missingMillis <= Timeline.LONG_JUMP_MILLIS
@@ -299,7 +305,7 @@ public final class TimeKeeper {
     return OptionalLong.of(downSinceMillis.orElseGet(() -> state.applied().timeMillis()));
   }
 
-  private void propose(Command command) {
+  private void propose(LogCommand command) {
     if (proposed) {
       return;
     }

@@ -31,9 +31,9 @@ record BodyRow(
     if (table == Table.HELD) {
       var held = BodyAddresses.held(key, value);
       return new BodyRow(
-          held.key().topicId(),
+          held.key().getTopicId(),
           PENDING,
-          held.key().held().logIndex(),
+          held.key().getHeld().getLogIndex(),
           held.address(),
           held.bytes(),
           0,
@@ -43,8 +43,8 @@ record BodyRow(
     var row = BodyAddresses.run(key, value);
     var run = row.run();
     return new BodyRow(
-        row.key().topicId(),
-        row.key().queue(),
+        row.key().getTopicId(),
+        row.key().getQueue(),
         run.firstOffset(),
         run.address(),
         run.storedBytes(),

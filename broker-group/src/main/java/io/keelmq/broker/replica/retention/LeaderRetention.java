@@ -4,10 +4,14 @@ import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.SegmentedLog;
+import io.keelmq.v1.log.AdvanceTime;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.Trim;
+import io.keelmq.v1.log.TrimQueues;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -225,7 +229,7 @@ public final class LeaderRetention {
       return;
     }
     moveNotBefore = now + policy.rest().toNanos() / MOVES_PER_REST;
-    move(new Command.AdvanceTime());
+    move(Commands.of(AdvanceTime.getDefaultInstance()));
   }
 
   private boolean isDue(long notBefore) {
@@ -242,7 +246,7 @@ public final class LeaderRetention {
   }
 
   private void trimBySize() {
-    List<Command.Trim> tooLarge = trims.bySize();
+    List<Trim> tooLarge = trims.bySize();
     counters.trimsBySize.add(tooLarge.size());
     trim(tooLarge, Long.MIN_VALUE, 1);
   }
@@ -253,9 +257,9 @@ public final class LeaderRetention {
    * @param before sum of the queues' first offsets before the last command
    * @param copies how many repeats to propose at once; doubles while rows are left
    */
-  private void trim(List<Command.Trim> which, long before, int copies) {
-    List<Command.Trim> left =
-        which.stream().filter(trim -> firstOffset(trim) < trim.toOffset()).toList();
+  private void trim(List<Trim> which, long before, int copies) {
+    List<Trim> left =
+        which.stream().filter(trim -> firstOffset(trim) < trim.getToOffset()).toList();
     long now = which.stream().mapToLong(this::firstOffset).sum();
     if (left.isEmpty()) {
       later(this::step);
@@ -264,7 +268,7 @@ public final class LeaderRetention {
       rest();
     } else {
       Failpoint.QUEUE_TRIM_DECIDED.hit();
-      var command = new Command.TrimQueues(left);
+      var command = Commands.of(TrimQueues.newBuilder().addAllTrims(left));
       for (int i = 1; i < copies; i++) {
         proposer.accept(new Proposal(Optional.empty(), command, List.of(), outcome -> {}));
       }
@@ -277,13 +281,13 @@ public final class LeaderRetention {
     }
   }
 
-  private void trimmed(List<Command.Trim> which, long before, int copies) {
+  private void trimmed(List<Trim> which, long before, int copies) {
     Failpoint.QUEUES_TRIMMED.hit();
     trim(which, before, Math.min(MAX_TRIM_COPIES, 2 * copies));
   }
 
-  private long firstOffset(Command.Trim trim) {
-    return state.bounds(trim.topicId(), trim.queue()).firstOffset();
+  private long firstOffset(Trim trim) {
+    return state.bounds(trim.getTopicId(), trim.getQueue()).firstOffset();
   }
 
   private void ended(ProposalOutcome outcome, Runnable proceed) {
@@ -309,7 +313,7 @@ public final class LeaderRetention {
     if (pressed && use.isPresent() && trimByDisk(use.get())) {
       return;
     }
-    Optional<Command> entry =
+    Optional<LogCommand> entry =
         relocation.isPlanned() || !space.mayFreeSpace(urgent)
             ? Optional.empty()
             : use.flatMap(read -> plan(space, read, urgent, spare));
@@ -334,12 +338,13 @@ public final class LeaderRetention {
    *
    * @return the entry that the log needs instead, to seal a segment or to allow a snapshot
    */
-  private Optional<Command> plan(LogSpace space, LogUse use, boolean urgent, OptionalLong spare) {
+  private Optional<LogCommand> plan(
+      LogSpace space, LogUse use, boolean urgent, OptionalLong spare) {
     if (dead.isQuiet() && use.isWorthSealing(space.activeBytes(), space.worthBytes())) {
       return Optional.of(SegmentStart.COMMAND);
     }
     if (urgent && !use.isOldestLive() && isStandingStill()) {
-      return Optional.of(new Command.AdvanceTime());
+      return Optional.of(Commands.of(AdvanceTime.getDefaultInstance()));
     }
     boolean atAnyPrice = urgent && use.isOldestLive();
     long mostBytes = spare.orElse(Long.MAX_VALUE);
@@ -353,7 +358,7 @@ public final class LeaderRetention {
       relocation.plan(upTo.getAsLong());
     } else if (atAnyPrice && space.waitsForSnapshot() && isStandingStill()) {
       // After the next snapshots, there may be segments that are worth copying from.
-      return Optional.of(new Command.AdvanceTime());
+      return Optional.of(Commands.of(AdvanceTime.getDefaultInstance()));
     }
     return Optional.empty();
   }
@@ -369,7 +374,7 @@ public final class LeaderRetention {
    * last one. A quiet group has nothing to apply, nor has one that refuses sends because of low
    * disk space. A command without an effect of its own avoids that.
    */
-  private void move(Command command) {
+  private void move(LogCommand command) {
     proposer.accept(
         new Proposal(
             Optional.empty(),
@@ -386,7 +391,7 @@ public final class LeaderRetention {
       return false;
     }
     long keepMillis = policy.trimKeep().toMillis();
-    List<Command.Trim> old = trims.byDisk(tooMuch.getAsLong(), keepMillis);
+    List<Trim> old = trims.byDisk(tooMuch.getAsLong(), keepMillis);
     if (old.isEmpty()) {
       return false;
     }

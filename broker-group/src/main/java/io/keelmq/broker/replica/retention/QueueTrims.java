@@ -5,12 +5,12 @@ import io.keelmq.broker.state.machine.BodyAddresses;
 import io.keelmq.broker.state.machine.ChangedRows;
 import io.keelmq.broker.state.machine.ChangedRows.Subject;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.v1.log.Trim;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -101,8 +101,8 @@ final class QueueTrims {
   }
 
   /** The next queues that exceed their topic's size limit, with the messages to delete. */
-  List<Command.Trim> bySize() {
-    var trims = new ArrayList<Command.Trim>();
+  List<Trim> bySize() {
+    var trims = new ArrayList<Trim>();
     rowsLeft = ROWS_PER_STEP;
     while (hasUncheckedSizes() && rowsLeft > 0 && trims.size() < Limits.MAX_TRIMS) {
       rowsLeft -= ROWS_PER_LOOKUP;
@@ -122,7 +122,7 @@ final class QueueTrims {
     return trims;
   }
 
-  private Optional<Command.Trim> excessOf(Queue queue) {
+  private Optional<Trim> excessOf(Queue queue) {
     long limit = limits.getOrDefault(queue.topicId(), Long.MAX_VALUE);
     // Before the size, so that a deletion in between cannot make the trim too large.
     var bounds = state.bounds(queue.topicId(), queue.number());
@@ -140,7 +140,12 @@ final class QueueTrims {
       topics.add(queue.topicId());
     }
     return Optional.of(
-        new Command.Trim(queue.topicId(), queue.number(), to, new Command.BySize(limit)));
+        Trim.newBuilder()
+            .setTopicId(queue.topicId())
+            .setQueue(queue.number())
+            .setToOffset(to)
+            .setRetentionBytes(limit)
+            .build());
   }
 
   /**
@@ -149,7 +154,7 @@ final class QueueTrims {
    *
    * @param keepMillis younger messages stay
    */
-  List<Command.Trim> byDisk(long lastIndex, long keepMillis) {
+  List<Trim> byDisk(long lastIndex, long keepMillis) {
     long nowMillis = state.applied().timeMillis();
     Timeline timeline = state.timeline();
     LongPredicate oldEnough =
@@ -162,12 +167,16 @@ final class QueueTrims {
     }
     // The rows of a topic that is being deleted are deleted anyway.
     ends.keySet().removeIf(queue -> state.topic(queue.topicId()).isEmpty());
-    var trims = new ArrayList<Command.Trim>();
+    var trims = new ArrayList<Trim>();
     ends.forEach(
         (queue, end) ->
             trims.add(
-                new Command.Trim(
-                    queue.topicId(), queue.number(), end, new Command.ByDisk(keepMillis))));
+                Trim.newBuilder()
+                    .setTopicId(queue.topicId())
+                    .setQueue(queue.number())
+                    .setToOffset(end)
+                    .setKeepMillis(keepMillis)
+                    .build()));
     return trims;
   }
 
@@ -179,7 +188,7 @@ final class QueueTrims {
       return false;
     }
     ends.merge(
-        new Queue(found.key().topicId(), found.key().queue()),
+        new Queue(found.key().getTopicId(), found.key().getQueue()),
         found.run().firstOffset() + found.run().count(),
         Math::max);
     return true;

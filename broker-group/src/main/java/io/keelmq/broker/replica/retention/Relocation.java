@@ -5,12 +5,15 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.state.machine.BodyAddresses;
 import io.keelmq.broker.state.model.BodyAddress;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.HeldKey;
-import io.keelmq.broker.state.model.Command.RunKey;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.failpoint.Failpoint;
+import io.keelmq.v1.log.HeldKey;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.RelocateBodies;
+import io.keelmq.v1.log.RelocatedBody;
+import io.keelmq.v1.log.RunKey;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -133,7 +136,7 @@ final class Relocation {
     if (planned.isEmpty()) {
       planNextPart();
     }
-    var bodies = new ArrayList<Command.Body>();
+    var bodies = new ArrayList<RelocatedBody>();
     var records = new ArrayList<ByteBuffer>();
     int rows = 0;
     int bytes = 0;
@@ -158,7 +161,14 @@ final class Relocation {
         // No row refers to the entry any more, or the next read finds it again.
         continue;
       }
-      bodies.add(new Command.Body(from, 0, size, one.runs(), one.held()));
+      bodies.add(
+          RelocatedBody.newBuilder()
+              .setFromLogIndex(from.logIndex())
+              .setFromPosition(from.position())
+              .setRecordBytes(size)
+              .addAllRuns(one.runs())
+              .addAllHeld(one.held())
+              .build());
       records.add(entry.get().slice(from.position(), size));
       rows += one.rows();
       bytes += size;
@@ -167,7 +177,8 @@ final class Relocation {
       return false;
     }
     Failpoint.RELOCATION_DECIDED.hit();
-    propose(new Command.RelocateBodies(bodies), records, rows, bytes, done);
+    propose(
+        Commands.of(RelocateBodies.newBuilder().addAllBodies(bodies)), records, rows, bytes, done);
     Failpoint.RELOCATION_PROPOSED.hit();
     return true;
   }
@@ -178,7 +189,7 @@ final class Relocation {
   }
 
   private void propose(
-      Command.RelocateBodies command, List<ByteBuffer> records, int rows, int bytes, Ended done) {
+      LogCommand command, List<ByteBuffer> records, int rows, int bytes, Ended done) {
     proposer.accept(
         new Proposal(
             Optional.empty(),

@@ -2,8 +2,11 @@ package io.keelmq.broker.replica.retention;
 
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.codec.UnreadableEntryException;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.raftlog.LogRecord;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.TrimQueues;
 import java.util.List;
 
 /**
@@ -14,7 +17,7 @@ import java.util.List;
 public final class SegmentStart {
 
   /** Changes no row. It counts only as the single command of its entry. */
-  static final Command COMMAND = new Command.TrimQueues(List.of());
+  static final LogCommand COMMAND = Commands.of(TrimQueues.getDefaultInstance());
 
   /** Longer entries are not decoded. */
   private static final int MOST_BYTES = 24;
@@ -26,8 +29,7 @@ public final class SegmentStart {
       return false;
     }
     try {
-      List<LogEntryBytes.Placed> commands =
-          LogEntryBytes.decode(record.index(), record.data()).commands();
+      List<PlacedCommand> commands = LogEntryBytes.decode(record.index(), record.data()).commands();
       return commands.size() == 1 && commands.get(0).command().equals(COMMAND);
     } catch (UnreadableEntryException e) {
       // The error is reported when the entry is applied.

@@ -7,7 +7,6 @@ import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
@@ -18,6 +17,7 @@ import io.keelmq.v1.ChangeAccessResponse;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Quota;
 import io.keelmq.v1.User;
+import io.keelmq.v1.log.LogCommand;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -97,7 +97,7 @@ public final class AccessCalls {
   }
 
   private void propose(
-      CommandOrigin origin, Command command, Consumer<Answer<ChangeAccessResponse>> done) {
+      CommandOrigin origin, LogCommand command, Consumer<Answer<ChangeAccessResponse>> done) {
     context
         .replica()
         .propose(

@@ -6,7 +6,7 @@ import io.keelmq.access.QuotaKind;
 import io.keelmq.access.Quotas;
 import io.keelmq.access.Rights;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.common.Credentials;
 import io.keelmq.edge.guard.Accounts;
 import io.keelmq.v1.AccessList;
@@ -17,6 +17,8 @@ import io.keelmq.v1.ChangeAccessRequest.Rules;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Quota;
 import io.keelmq.v1.User;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.PutAccess;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -61,7 +63,7 @@ final class AccessPlan {
   }
 
   /** Empty if there is nothing to change. */
-  Optional<Command> command(ChangeAccessRequest request) throws InvalidRequest {
+  Optional<LogCommand> command(ChangeAccessRequest request) throws InvalidRequest {
     try {
       return switch (request.getChangeCase()) {
         case CREATE_USER -> create(request.getCreateUser(), request.getSecret());
@@ -82,7 +84,7 @@ final class AccessPlan {
     }
   }
 
-  private Optional<Command> create(AlterUser wanted, String secret) throws InvalidRequest {
+  private Optional<LogCommand> create(AlterUser wanted, String secret) throws InvalidRequest {
     Optional<User> known = find(wanted.getName());
     if (known.isEmpty()) {
       User.Builder user = altered(User.newBuilder().setName(wanted.getName()), wanted);
@@ -122,7 +124,7 @@ final class AccessPlan {
     return user;
   }
 
-  private Optional<Command> delete(String name) throws InvalidRequest {
+  private Optional<LogCommand> delete(String name) throws InvalidRequest {
     if (accounts.file().accessKeys().contains(name)) {
       throw conflict(
           "user %s is still in users.file, and would be a super user again: disable it, or remove its line and restart the servers"
@@ -131,7 +133,7 @@ final class AccessPlan {
     return row(StoredAccess.userRow(name), AccessList.newBuilder());
   }
 
-  private Optional<Command> addSecret(User.Builder user, String secret) throws InvalidRequest {
+  private Optional<LogCommand> addSecret(User.Builder user, String secret) throws InvalidRequest {
     if (!Credentials.isSecret(secret)) {
       throw new IllegalArgumentException("secret: expected " + Credentials.SECRET_RULE);
     }
@@ -144,7 +146,7 @@ final class AccessPlan {
     return put(user.addEncryptedSecrets(accounts.keys().encrypt(user.getName(), secret)));
   }
 
-  private Optional<Command> dropOldSecret(User.Builder user) {
+  private Optional<LogCommand> dropOldSecret(User.Builder user) {
     if (user.getEncryptedSecretsCount() < MAX_SECRETS) {
       return Optional.empty();
     }
@@ -152,7 +154,7 @@ final class AccessPlan {
     return put(user.clearEncryptedSecrets().addEncryptedSecrets(newer));
   }
 
-  private Optional<Command> rekey(User.Builder user) throws InvalidRequest {
+  private Optional<LogCommand> rekey(User.Builder user) throws InvalidRequest {
     if (accounts.secrets(user.build()).size() < user.getEncryptedSecretsCount()) {
       throw conflict(
           "no key in the leader's users.key.file decrypts a secret of " + user.getName());
@@ -160,7 +162,7 @@ final class AccessPlan {
     return put(encryptAgain(user));
   }
 
-  private Optional<Command> putRules(Rules change) throws InvalidRequest {
+  private Optional<LogCommand> putRules(Rules change) throws InvalidRequest {
     User.Builder user = existing(change.getUser());
     Map<String, AccessRule> rules = rulesOf(user);
     for (AccessRule given : change.getRulesList()) {
@@ -174,7 +176,7 @@ final class AccessPlan {
     return put(user.clearRules().addAllRules(rules.values()));
   }
 
-  private Optional<Command> deleteRules(Rules change) throws InvalidRequest {
+  private Optional<LogCommand> deleteRules(Rules change) throws InvalidRequest {
     User.Builder user = existing(change.getUser());
     Map<String, AccessRule> rules = rulesOf(user);
     for (AccessRule given : change.getRulesList()) {
@@ -223,11 +225,11 @@ final class AccessPlan {
     return StoredAccess.user(state, name);
   }
 
-  private Optional<Command> put(User.Builder user) {
+  private Optional<LogCommand> put(User.Builder user) {
     return row(StoredAccess.userRow(user.getName()), AccessList.newBuilder().addUsers(user));
   }
 
-  private Optional<Command> putQuota(Quota change) {
+  private Optional<LogCommand> putQuota(Quota change) {
     String subject = subject(change.getSubject());
     Quota merged =
         StoredAccess.quota(state, subject).orElse(Quota.getDefaultInstance()).toBuilder()
@@ -254,7 +256,7 @@ final class AccessPlan {
         quota.getAllFields().isEmpty() ? value : value.addQuotas(quota.setSubject(subject)));
   }
 
-  private Optional<Command> deleteQuota(String subject) throws InvalidRequest {
+  private Optional<LogCommand> deleteQuota(String subject) throws InvalidRequest {
     if (StoredAccess.quota(state, subject).isEmpty()) {
       throw new InvalidRequest(Code.ACCESS_NOT_FOUND, subject + " has no quota");
     }
@@ -270,9 +272,13 @@ final class AccessPlan {
     return parts.group(1) == null ? Quotas.USER + parts.group(3) : Rights.resource(text);
   }
 
-  private Optional<Command> row(String name, AccessList.Builder value) {
+  private Optional<LogCommand> row(String name, AccessList.Builder value) {
     return Optional.of(
-        new Command.PutAccess(version, name, value.build().toByteString().asReadOnlyByteBuffer()));
+        Commands.of(
+            PutAccess.newBuilder()
+                .setReadVersion(version)
+                .setName(name)
+                .setValue(value.build().toByteString())));
   }
 
   private static InvalidRequest conflict(String message) {

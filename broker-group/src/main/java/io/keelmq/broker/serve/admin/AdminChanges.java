@@ -8,14 +8,14 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.codec.LiteCodec;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
@@ -30,11 +30,15 @@ import io.keelmq.v1.PauseConsumerGroupRequest;
 import io.keelmq.v1.QueueOffset;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.SeekOffsetsRequest;
+import io.keelmq.v1.log.AlterConsumerGroup;
+import io.keelmq.v1.log.CommitOffsets;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.LogQueueOffset;
+import io.keelmq.v1.log.PauseConsumerGroup;
+import io.keelmq.v1.log.SeekOffsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -67,7 +71,7 @@ public final class AdminChanges {
 
   /** Proposes one command and converts its reply. */
   public <R> LeaderCall.AtLeader<R> propose(
-      Origin origin, Command command, Function<Reply, Optional<R>> response) {
+      Origin origin, LogCommand command, Function<Reply, Optional<R>> response) {
     return propose(Optional.of(origin), command, response);
   }
 
@@ -75,7 +79,7 @@ public final class AdminChanges {
    * @param origin absent if the state machine recognizes repeats of the command without it
    */
   public <R> LeaderCall.AtLeader<R> propose(
-      Optional<Origin> origin, Command command, Function<Reply, Optional<R>> response) {
+      Optional<Origin> origin, LogCommand command, Function<Reply, Optional<R>> response) {
     return propose(context, origin, command, response);
   }
 
@@ -83,7 +87,7 @@ public final class AdminChanges {
   public static <R> LeaderCall.AtLeader<R> propose(
       ServerContext group,
       Optional<Origin> origin,
-      Command command,
+      LogCommand command,
       Function<Reply, Optional<R>> response) {
     return done ->
         group
@@ -99,7 +103,7 @@ public final class AdminChanges {
 
   private <R> void propose(
       Optional<Origin> origin,
-      Command command,
+      LogCommand command,
       Function<Reply, Optional<R>> response,
       Consumer<LeaderCall.Answer<R>> done) {
     propose(context, origin, command, response).run(done);
@@ -140,7 +144,7 @@ public final class AdminChanges {
     return done ->
         propose(
             Optional.of(origin),
-            new Command.CreateConsumerGroup(name, settings),
+            Commands.of(settings.toProto(name)),
             reply -> made(reply, name, settings),
             made -> {
               boolean alters =
@@ -150,7 +154,10 @@ public final class AdminChanges {
               if (alters) {
                 propose(
                     Optional.empty(),
-                    new Command.AlterConsumerGroup(name, wanted.getFilterKeepMillis()),
+                    Commands.of(
+                        AlterConsumerGroup.newBuilder()
+                            .setConsumerGroup(name)
+                            .setFilterKeepMillis(wanted.getFilterKeepMillis())),
                     reply -> made(reply, name, settings),
                     done);
               } else {
@@ -162,24 +169,23 @@ public final class AdminChanges {
   LeaderCall.AtLeader<ConsumerGroup> alterGroup(Origin origin, AlterConsumerGroupRequest request) {
     String name = request.getConsumerGroup();
     var alter =
-        new Command.AlterConsumerGroup(
-            name,
-            request.hasFilterKeepMillis()
-                ? OptionalLong.of(request.getFilterKeepMillis())
-                : OptionalLong.empty(),
-            request.hasMaxAttempts()
-                ? OptionalInt.of(request.getMaxAttempts())
-                : OptionalInt.empty(),
-            request.hasRetryDelays()
-                ? Optional.of(request.getRetryDelays().getMillisList())
-                : Optional.empty(),
-            request.hasLite()
-                ? Optional.of(LiteCodec.binding(request.getLite()))
-                : Optional.empty());
+        AlterConsumerGroup.newBuilder()
+            .setConsumerGroup(name)
+            .setKeepsFilterTime(!request.hasFilterKeepMillis())
+            .setFilterKeepMillis(request.getFilterKeepMillis())
+            .setSetsRetryDelays(request.hasRetryDelays())
+            .addAllRetryDelaysMillis(request.getRetryDelays().getMillisList());
+    if (request.hasMaxAttempts()) {
+      alter.setMaxAttempts(request.getMaxAttempts());
+    }
+    if (request.hasLite()) {
+      alter.setLite(LiteBinding.of(request.getLite()).toProto());
+    }
     return propose(
         origin,
-        alter,
-        reply -> made(reply, name, ConsumerGroupSettings.of(ConsumptionKind.LEASE).with(alter)));
+        Commands.of(alter),
+        reply ->
+            made(reply, name, ConsumerGroupSettings.of(ConsumptionKind.LEASE).with(alter.build())));
   }
 
   LeaderCall.AtLeader<ConsumerGroup> pauseGroup(PauseConsumerGroupRequest request) {
@@ -189,7 +195,11 @@ public final class AdminChanges {
             && context.replica().state().features().allows(Feature.PAUSES_OF_UPDATES);
     return propose(
         request.getOrigin(),
-        new Command.PauseConsumerGroup(name, !request.getResume(), ofUpdate),
+        Commands.of(
+            PauseConsumerGroup.newBuilder()
+                .setConsumerGroup(name)
+                .setPaused(!request.getResume())
+                .setOfUpdate(ofUpdate)),
         reply -> made(reply, name, ConsumerGroupSettings.of(ConsumptionKind.LEASE)));
   }
 
@@ -239,13 +249,20 @@ public final class AdminChanges {
     LeaderCall.AtLeader<CommitOffsetsResponse> commit =
         propose(
             origin,
-            new Command.CommitOffsets(
-                request.getConsumerGroup(),
-                request.getTopic(),
-                request.getEpoch(),
-                request.getOffsetsList().stream()
-                    .map(to -> new Command.QueueOffset(to.getQueue(), to.getOffset()))
-                    .toList()),
+            Commands.of(
+                CommitOffsets.newBuilder()
+                    .setConsumerGroup(request.getConsumerGroup())
+                    .setTopic(request.getTopic())
+                    .setEpoch(request.getEpoch())
+                    .addAllOffsets(
+                        request.getOffsetsList().stream()
+                            .map(
+                                to ->
+                                    LogQueueOffset.newBuilder()
+                                        .setQueue(to.getQueue())
+                                        .setOffset(to.getOffset())
+                                        .build())
+                            .toList())),
             CatalogueChanges.done(CommitOffsetsResponse.getDefaultInstance()));
     return done ->
         new ConsumerGroupKinds(context)
@@ -278,12 +295,22 @@ public final class AdminChanges {
       done.accept(new LeaderCall.Answer.Refused<>(invalid.why()));
       return;
     }
-    var offsets = new ArrayList<Command.QueueOffset>();
-    starts.forEach(start -> offsets.add(new Command.QueueOffset(start.queue(), start.start())));
+    var offsets = new ArrayList<LogQueueOffset>();
+    starts.forEach(
+        start ->
+            offsets.add(
+                LogQueueOffset.newBuilder()
+                    .setQueue(start.queue())
+                    .setOffset(start.start())
+                    .build()));
     new BaselineCheck(
             context, request.getBaseline(), request.getTopic(), request.getConsumerGroup())
         .propose(
-            new Command.SeekOffsets(request.getConsumerGroup(), request.getTopic(), offsets),
+            Commands.of(
+                SeekOffsets.newBuilder()
+                    .setConsumerGroup(request.getConsumerGroup())
+                    .setTopic(request.getTopic())
+                    .addAllOffsets(offsets)),
             seek ->
                 propose(
                     request.getOrigin(),
@@ -313,7 +340,7 @@ public final class AdminChanges {
       SeekOffsetsRequest request,
       Topic topic,
       long epoch,
-      List<Command.QueueOffset> wanted) {
+      List<LogQueueOffset> wanted) {
     var response = GetOffsetsResponse.newBuilder().setEpoch(epoch);
     if (state.epoch(request.getConsumerGroup(), topic.id()) == epoch) {
       // The stored offsets, not the requested ones: a repeated call may have looked up others.
@@ -323,7 +350,7 @@ public final class AdminChanges {
         }
       }
     } else {
-      wanted.forEach(to -> response.addOffsets(offset(to.queue(), to.offset())));
+      wanted.forEach(to -> response.addOffsets(offset(to.getQueue(), to.getOffset())));
     }
     return response.build();
   }

@@ -18,7 +18,7 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.common.Observers;
 import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.AccessList;
@@ -111,6 +111,14 @@ import io.keelmq.v1.TransferLeadershipRequest;
 import io.keelmq.v1.TransferLeadershipResponse;
 import io.keelmq.v1.UnsubscribeRequest;
 import io.keelmq.v1.UnsubscribeResponse;
+import io.keelmq.v1.log.AnnounceReplica;
+import io.keelmq.v1.log.BindNamespace;
+import io.keelmq.v1.log.ConfirmTime;
+import io.keelmq.v1.log.DemoteReplica;
+import io.keelmq.v1.log.LimitValue;
+import io.keelmq.v1.log.PromoteReplica;
+import io.keelmq.v1.log.RetireReplica;
+import io.keelmq.v1.log.SetLimits;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -298,7 +306,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () ->
             changes.propose(
                 named.getOrigin(),
-                new Command.BindNamespace(named.getTopic(), named.getNamespace(), false),
+                Commands.of(
+                    BindNamespace.newBuilder()
+                        .setTopic(named.getTopic())
+                        .setNamespace(named.getNamespace())),
                 reply -> Optional.of(ReleaseNamespaceResponse.getDefaultInstance())));
   }
 
@@ -552,11 +563,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () ->
             membershipCalls.change(
                 origin,
-                new Command.AnnounceReplica(
-                    request.getNode(),
-                    request.getRaftAddress(),
-                    request.getClientAddress(),
-                    request.getAsLearner()),
+                Commands.of(
+                    AnnounceReplica.newBuilder()
+                        .setNode(request.getNode())
+                        .setRaftAddress(request.getRaftAddress())
+                        .setClientAddress(request.getClientAddress())
+                        .setStaysLearner(request.getAsLearner())),
                 false,
                 AddReplicaResponse.getDefaultInstance()));
   }
@@ -573,7 +585,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () ->
             membershipCalls.change(
                 origin,
-                new Command.RetireReplica(request.getNode()),
+                Commands.of(RetireReplica.newBuilder().setNode(request.getNode())),
                 request.getForce(),
                 RemoveReplicaResponse.getDefaultInstance()));
   }
@@ -590,7 +602,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () ->
             membershipCalls.change(
                 origin,
-                new Command.PromoteReplica(request.getNode()),
+                Commands.of(PromoteReplica.newBuilder().setNode(request.getNode())),
                 false,
                 PromoteReplicaResponse.getDefaultInstance()));
   }
@@ -607,7 +619,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () ->
             membershipCalls.change(
                 origin,
-                new Command.DemoteReplica(request.getNode()),
+                Commands.of(DemoteReplica.newBuilder().setNode(request.getNode())),
                 false,
                 DemoteReplicaResponse.getDefaultInstance()));
   }
@@ -657,7 +669,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         () ->
             changes.propose(
                 origin,
-                new Command.ConfirmTime(),
+                Commands.of(ConfirmTime.getDefaultInstance()),
                 CatalogueChanges.done(ConfirmTimeResponse.getDefaultInstance())));
   }
 
@@ -675,7 +687,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             limits.everywhere(
                 changes.propose(
                     origin,
-                    new Command.SetLimits(request.getName(), request.getValue()),
+                    Commands.of(
+                        SetLimits.newBuilder()
+                            .addLimits(
+                                LimitValue.newBuilder()
+                                    .setName(request.getName())
+                                    .setValue(request.getValue()))),
                     CatalogueChanges.done(SetLimitResponse.getDefaultInstance()))));
   }
 

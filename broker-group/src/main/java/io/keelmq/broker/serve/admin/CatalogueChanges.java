@@ -10,8 +10,7 @@ import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Deduplication;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Reply;
@@ -35,9 +34,10 @@ import io.keelmq.v1.RemoveBrokerGroupRequest;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.UnsubscribeRequest;
 import io.keelmq.v1.UnsubscribeResponse;
+import io.keelmq.v1.log.DeleteConsumerGroup;
+import io.keelmq.v1.log.DeleteTopic;
+import io.keelmq.v1.log.PutTopic;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -145,18 +145,25 @@ final class CatalogueChanges {
   }
 
   private LeaderCall.AtLeader<Topic> createHere(Origin origin, Topic topic, int defaultQueues) {
-    return changes.propose(
-        origin,
-        new Command.CreateTopic(
-            topic.getTopic(),
-            ReplyMapper.type(topic.getType()),
-            topic.getQueues() == 0 ? defaultQueues : topic.getQueues(),
-            topic.getRetentionMillis(),
-            topic.getRetentionBytes(),
-            topic.getBrokerChoosesQueue(),
-            Deduplication.ofCode(topic.getDeduplicationValue()),
-            topic.getLiteExpiryMillis()),
-        CatalogueChanges::topic);
+    var create =
+        PutTopic.newBuilder()
+            .setTopic(topic.getTopic())
+            .setTypeValue(ReplyMapper.type(topic.getType()).code())
+            .setQueues(topic.getQueues() == 0 ? defaultQueues : topic.getQueues())
+            .setRetentionMillis(topic.getRetentionMillis());
+    if (topic.getRetentionBytes() != 0) {
+      create.setRetentionBytes(topic.getRetentionBytes());
+    }
+    if (topic.getBrokerChoosesQueue()) {
+      create.setBrokerChoosesQueue(true);
+    }
+    if (topic.getDeduplicationValue() != 0) {
+      create.setDeduplicationValue(topic.getDeduplicationValue());
+    }
+    if (topic.getLiteExpiryMillis() != 0) {
+      create.setLiteExpiryMillis(topic.getLiteExpiryMillis());
+    }
+    return changes.propose(origin, Commands.of(create), CatalogueChanges::topic);
   }
 
   private LeaderCall.AtLeader<Topic> createDeadLetters(Origin origin, Topic topic) {
@@ -220,27 +227,7 @@ final class CatalogueChanges {
     LeaderCall.AtLeader<Topic> here =
         new BaselineCheck(context, request.getBaseline(), request.getTopic(), "")
             .propose(
-                new Command.AlterTopic(
-                    request.getTopic(),
-                    request.hasQueues() ? OptionalInt.of(request.getQueues()) : OptionalInt.empty(),
-                    request.hasRetentionMillis()
-                        ? OptionalLong.of(request.getRetentionMillis())
-                        : OptionalLong.empty(),
-                    request.hasRetentionBytes()
-                        ? OptionalLong.of(request.getRetentionBytes())
-                        : OptionalLong.empty(),
-                    request.hasBrokerChoosesQueue()
-                        ? Optional.of(request.getBrokerChoosesQueue())
-                        : Optional.empty(),
-                    request.hasDeduplication()
-                        ? Optional.of(Deduplication.ofCode(request.getDeduplicationValue()))
-                        : Optional.empty(),
-                    request.hasType()
-                        ? Optional.of(ReplyMapper.type(request.getType()))
-                        : Optional.empty(),
-                    request.hasLiteExpiryMillis()
-                        ? OptionalLong.of(request.getLiteExpiryMillis())
-                        : OptionalLong.empty()),
+                Commands.of(ReplyMapper.alteration(request)),
                 alter -> changes.propose(origin, alter, CatalogueChanges::topic));
     return done -> {
       if (isInCatalogue(request.getTopic())) {
@@ -341,7 +328,7 @@ final class CatalogueChanges {
     LeaderCall.AtLeader<DeleteTopicResponse> here =
         new BaselineCheck(context, request.getBaseline(), request.getTopic(), "")
             .propose(
-                new Command.DeleteTopic(request.getTopic()),
+                Commands.of(DeleteTopic.newBuilder().setTopic(request.getTopic())),
                 command ->
                     changes.propose(
                         origin, command, done(DeleteTopicResponse.getDefaultInstance())));
@@ -368,7 +355,9 @@ final class CatalogueChanges {
         placer.everywhere(
             new BaselineCheck(context, request.getBaseline(), "", request.getConsumerGroup())
                 .propose(
-                    new Command.DeleteConsumerGroup(request.getConsumerGroup()),
+                    Commands.of(
+                        DeleteConsumerGroup.newBuilder()
+                            .setConsumerGroup(request.getConsumerGroup())),
                     command ->
                         changes.propose(
                             origin,

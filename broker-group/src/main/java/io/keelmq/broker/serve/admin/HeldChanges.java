@@ -5,7 +5,7 @@ import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.EndTransactionRequest;
 import io.keelmq.v1.EndTransactionResponse;
@@ -13,6 +13,8 @@ import io.keelmq.v1.Origin;
 import io.keelmq.v1.RecallRequest;
 import io.keelmq.v1.RecallResponse;
 import io.keelmq.v1.StreamsGrpc;
+import io.keelmq.v1.log.EndTransaction;
+import io.keelmq.v1.log.RecallMessage;
 import java.util.Optional;
 
 /**
@@ -43,7 +45,7 @@ public final class HeldChanges {
         AdminChanges.propose(
             holder,
             Optional.of(origin),
-            new Command.RecallMessage(topic, message.id()),
+            Commands.of(RecallMessage.newBuilder().setTopic(topic).setHeld(message.id().toProto())),
             CatalogueChanges.done(RecallResponse.getDefaultInstance())),
         caller);
   }
@@ -60,7 +62,11 @@ public final class HeldChanges {
         AdminChanges.propose(
             holder,
             Optional.empty(),
-            new Command.EndTransaction(topic, message.id(), commit),
+            Commands.of(
+                EndTransaction.newBuilder()
+                    .setTopic(topic)
+                    .setHeld(message.id().toProto())
+                    .setCommit(commit)),
             ReplyMapper::decided);
     LeaderCall.start(
         holder,

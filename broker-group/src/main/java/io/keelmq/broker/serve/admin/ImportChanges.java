@@ -10,7 +10,7 @@ import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
@@ -21,6 +21,10 @@ import io.keelmq.v1.ImportOffsetsRequest;
 import io.keelmq.v1.ImportOffsetsResponse;
 import io.keelmq.v1.ImportRetriesRequest;
 import io.keelmq.v1.ImportRetriesResponse;
+import io.keelmq.v1.log.ImportOffsets;
+import io.keelmq.v1.log.ImportRetries;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.LogQueueOffset;
 import java.util.ArrayList;
 import java.util.Optional;
 
@@ -47,12 +51,19 @@ record ImportChanges(ServerContext context) {
 
   AtLeader<ImportOffsetsResponse> offsets(ImportOffsetsRequest request) {
     var command =
-        new Command.ImportOffsets(
-            request.getConsumerGroup(),
-            request.getTopic(),
-            request.getOffsetsList().stream()
-                .map(to -> new Command.QueueOffset(to.getQueue(), to.getOffset()))
-                .toList());
+        Commands.of(
+            ImportOffsets.newBuilder()
+                .setConsumerGroup(request.getConsumerGroup())
+                .setTopic(request.getTopic())
+                .addAllOffsets(
+                    request.getOffsetsList().stream()
+                        .map(
+                            to ->
+                                LogQueueOffset.newBuilder()
+                                    .setQueue(to.getQueue())
+                                    .setOffset(to.getOffset())
+                                    .build())
+                        .toList()));
     return done -> context.replica().propose(command, outcome -> done.accept(answer(outcome)));
   }
 
@@ -77,12 +88,12 @@ record ImportChanges(ServerContext context) {
   }
 
   /** The state machine reads no records, and a FIFO group needs their message groups. */
-  private Command command(StateView state, ImportRetriesRequest request)
+  private LogCommand command(StateView state, ImportRetriesRequest request)
       throws ReadStarts.InvalidRequest, RunRecords.NotReadable {
     int queue = request.getQueue();
     Topic topic = PlannedChange.topicWith(state, request.getTopic(), queue);
     var records = new RunRecords(context.replica().log());
-    var retries = new ArrayList<Command.ImportedRetry>();
+    var retries = new ArrayList<ImportRetries.Retry>();
     for (ImportRetriesRequest.Retry retry : request.getRetriesList()) {
       long offset = retry.getOffset();
       Optional<StoredRun> run =
@@ -95,12 +106,18 @@ record ImportChanges(ServerContext context) {
       }
       records.seek(run.get(), offset);
       retries.add(
-          new Command.ImportedRetry(
-              offset,
-              retry.getFailedAttempts(),
-              retry.getDueMillis(),
-              records.next().messageGroupHash()));
+          ImportRetries.Retry.newBuilder()
+              .setOffset(offset)
+              .setFailedAttempts(retry.getFailedAttempts())
+              .setDueMillis(retry.getDueMillis())
+              .setMessageGroupHash(records.next().messageGroupHash())
+              .build());
     }
-    return new Command.ImportRetries(request.getConsumerGroup(), topic.name(), queue, retries);
+    return Commands.of(
+        ImportRetries.newBuilder()
+            .setConsumerGroup(request.getConsumerGroup())
+            .setTopic(topic.name())
+            .setQueue(queue)
+            .addAllRetries(retries));
   }
 }

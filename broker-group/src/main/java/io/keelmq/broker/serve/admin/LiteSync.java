@@ -6,10 +6,9 @@ import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.codec.LiteCodec;
 import io.keelmq.broker.state.machine.LiteView;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.Names;
@@ -21,6 +20,8 @@ import io.keelmq.v1.LiteStart;
 import io.keelmq.v1.SyncLiteNamesRequest;
 import io.keelmq.v1.SyncLiteNamesRequest.Action;
 import io.keelmq.v1.SyncLiteNamesResponse;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SubscribeNames;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -113,7 +114,7 @@ public final class LiteSync implements LeaderCall.AtLeader<SyncLiteNamesResponse
                   "the topic or the consumer group has just changed: try again")));
     } else {
       var response = SyncLiteNamesResponse.newBuilder();
-      List<Command> commands =
+      List<LogCommand> commands =
           switch (request.getAction()) {
             case ADD -> commands(request.getNamesList(), true);
             case REMOVE -> commands(request.getNamesList(), false);
@@ -131,7 +132,7 @@ public final class LiteSync implements LeaderCall.AtLeader<SyncLiteNamesResponse
   /**
    * @param response gets the names that other clients keep
    */
-  private List<Command> replacing(
+  private List<LogCommand> replacing(
       LiteView lite, long groupId, LiteBinding binding, SyncLiteNamesResponse.Builder response) {
     var unwanted = new LinkedHashSet<>(lite.namesOf(groupId, request.getClientId()));
     boolean hasNames = !unwanted.isEmpty();
@@ -157,9 +158,9 @@ public final class LiteSync implements LeaderCall.AtLeader<SyncLiteNamesResponse
     return commands;
   }
 
-  private List<Command> commands(List<String> names, boolean adds) {
+  private List<LogCommand> commands(List<String> names, boolean adds) {
     List<String> distinct = names.stream().distinct().toList();
-    var commands = new ArrayList<Command>();
+    var commands = new ArrayList<LogCommand>();
     for (int from = 0; from < distinct.size(); from += Limits.MAX_LITE_CHANGES) {
       List<String> part =
           distinct.subList(from, Math.min(distinct.size(), from + Limits.MAX_LITE_CHANGES));
@@ -168,15 +169,16 @@ public final class LiteSync implements LeaderCall.AtLeader<SyncLiteNamesResponse
     return commands;
   }
 
-  private Command command(List<String> added, List<String> removed) {
-    return new Command.SubscribeNames(
-        request.getConsumerGroup(),
-        request.getTopic(),
-        request.getClientId(),
-        added,
-        removed,
-        request.getAction() == Action.REPLACE,
-        LiteCodec.start(request.getStart()));
+  private LogCommand command(List<String> added, List<String> removed) {
+    return Commands.of(
+        SubscribeNames.newBuilder()
+            .setConsumerGroup(request.getConsumerGroup())
+            .setTopic(request.getTopic())
+            .setClientId(request.getClientId())
+            .addAllAdded(added)
+            .addAllRemoved(removed)
+            .setRestores(request.getAction() == Action.REPLACE)
+            .setStart(request.getStart()));
   }
 
   /**
@@ -184,7 +186,7 @@ public final class LiteSync implements LeaderCall.AtLeader<SyncLiteNamesResponse
    * clients.
    */
   private void propose(
-      Iterator<Command> commands,
+      Iterator<LogCommand> commands,
       SyncLiteNamesResponse response,
       Consumer<Answer<SyncLiteNamesResponse>> done) {
     if (!commands.hasNext()) {

@@ -6,7 +6,6 @@ import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.common.HostPort;
@@ -17,6 +16,7 @@ import io.keelmq.v1.JoinReplicaResponse;
 import io.keelmq.v1.ListReplicasResponse;
 import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.Origin;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -105,8 +105,7 @@ final class MembershipCalls {
             RpcError.invalid("node \"" + node + "\": expected 1 to 63 letters, digits, - and _"));
   }
 
-  <R> LeaderCall.AtLeader<R> change(
-      Origin origin, Command.Membership change, boolean force, R response) {
+  <R> LeaderCall.AtLeader<R> change(Origin origin, LogCommand change, boolean force, R response) {
     return done ->
         membership
             .change(new CommandOrigin(origin.getId(), origin.getSequence()), change, force)

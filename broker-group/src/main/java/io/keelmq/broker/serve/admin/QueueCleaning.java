@@ -8,7 +8,7 @@ import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -21,6 +21,11 @@ import io.keelmq.v1.FinishDeadLettersRequest;
 import io.keelmq.v1.FinishDeadLettersResponse;
 import io.keelmq.v1.PurgeQueueRequest;
 import io.keelmq.v1.PurgeQueueResponse;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.FinishDeadLetters;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.Trim;
+import io.keelmq.v1.log.TrimQueues;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,9 +60,14 @@ record QueueCleaning(ServerContext context) {
                     .formatted(request.getToOffset(), queue, topic.name(), end));
           }
           var trim =
-              new Command.Trim(topic.id(), queue, request.getToOffset(), new Command.ByPurge());
+              Trim.newBuilder()
+                  .setTopicId(topic.id())
+                  .setQueue(queue)
+                  .setToOffset(request.getToOffset())
+                  .setPurge(true)
+                  .build();
           return propose(
-              baseline.guarded(new Command.TrimQueues(List.of(trim))),
+              baseline.guarded(Commands.of(TrimQueues.newBuilder().addTrims(trim))),
               () ->
                   PurgeQueueResponse.newBuilder()
                       .setFirstOffset(state.bounds(topic.id(), queue).firstOffset())
@@ -93,11 +103,12 @@ record QueueCleaning(ServerContext context) {
                   ? OffsetSet.EMPTY
                   : open(state, topic, queue, OffsetSet.range(from, count));
           var command =
-              new Command.FinishDeadLetters(
-                  request.getConsumerGroup(),
-                  queue,
-                  byMessageGroup(state, topic, request, letters),
-                  request.getRedeliver());
+              Commands.of(
+                  FinishDeadLetters.newBuilder()
+                      .setConsumerGroup(request.getConsumerGroup())
+                      .setQueue(queue)
+                      .addAllLetters(byMessageGroup(state, topic, request, letters))
+                      .setRedeliver(request.getRedeliver()));
           return propose(
               baseline.guarded(command),
               () -> {
@@ -120,7 +131,7 @@ record QueueCleaning(ServerContext context) {
   }
 
   /** The state machine reads no records, and a FIFO group needs their message groups. */
-  private List<Command.Candidates> byMessageGroup(
+  private List<Candidates> byMessageGroup(
       StateView state, Topic topic, FinishDeadLettersRequest request, OffsetSet letters)
       throws RunRecords.NotReadable {
     if (letters.isEmpty()) {
@@ -131,7 +142,7 @@ record QueueCleaning(ServerContext context) {
             .consumerGroup(request.getConsumerGroup())
             .filter(group -> group.settings().fifo())
             .isEmpty()) {
-      return List.of(new Command.Candidates(0, letters));
+      return List.of(Commands.candidates(0, letters));
     }
     Map<Long, OffsetSet> byHash = new LinkedHashMap<>();
     var records = new RunRecords(context.replica().log());
@@ -143,11 +154,11 @@ record QueueCleaning(ServerContext context) {
       }
     }
     return byHash.entrySet().stream()
-        .map(each -> new Command.Candidates(each.getKey(), each.getValue()))
+        .map(each -> Commands.candidates(each.getKey(), each.getValue()))
         .toList();
   }
 
-  private <R> AtLeader<R> propose(Command command, Supplier<R> response) {
+  private <R> AtLeader<R> propose(LogCommand command, Supplier<R> response) {
     return AdminChanges.propose(
         context,
         Optional.empty(),

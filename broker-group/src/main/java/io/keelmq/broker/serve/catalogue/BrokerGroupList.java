@@ -5,13 +5,15 @@ import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.DrainBrokerGroupRequest;
 import io.keelmq.v1.ListBrokerGroupsResponse;
 import io.keelmq.v1.RemoveBrokerGroupRequest;
+import io.keelmq.v1.log.DrainBrokerGroup;
+import io.keelmq.v1.log.PutBrokerGroups;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +54,8 @@ public final class BrokerGroupList {
     return done ->
         Proposals.change(
             first,
-            new Command.DrainBrokerGroup(name, !request.getUndo()),
+            Commands.of(
+                DrainBrokerGroup.newBuilder().setBrokerGroup(name).setDrained(!request.getUndo())),
             () -> done.accept(new Answer.Final<>(group(first, name))),
             done);
   }
@@ -116,7 +119,7 @@ public final class BrokerGroupList {
     // Another group may be added at the same time, in this place.
     Proposals.change(
         first,
-        new Command.PutBrokerGroups(all, 0),
+        Commands.of(PutBrokerGroups.newBuilder().addAllBrokerGroups(all)),
         () -> addedOrAgain(name, done),
         (Answer<BrokerGroup> failure) ->
             first.call(

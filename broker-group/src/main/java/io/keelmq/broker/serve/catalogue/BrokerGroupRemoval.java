@@ -4,7 +4,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.model.Spread;
@@ -16,6 +16,9 @@ import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.ListTopicUseRequest;
 import io.keelmq.v1.TopicUse;
+import io.keelmq.v1.log.DrainBrokerGroup;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.RemoveBrokerGroup;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -63,7 +66,9 @@ record BrokerGroupRemoval(
     } else if (!known.names().contains(name)) {
       refuse("there is no broker group %s: see `keelmq cluster groups`");
     } else if (known.stage(name) == RemovalStage.OPEN) {
-      propose(new Command.DrainBrokerGroup(name, true), this::start);
+      propose(
+          Commands.of(DrainBrokerGroup.newBuilder().setBrokerGroup(name).setDrained(true)),
+          this::start);
     } else if (known.stage(name) == RemovalStage.DRAINED) {
       examineDrained(state, known, version, silentUntilNanos);
     } else {
@@ -91,7 +96,10 @@ record BrokerGroupRemoval(
           if (force && uses.isEmpty() && first.now() - silentUntilNanos < 0) {
             first.callLater(() -> examine(silentUntilNanos), AGAIN_MILLIS);
           } else if (reasons.isEmpty()) {
-            propose(new Command.RemoveBrokerGroup(name, version), this::answerStage);
+            propose(
+                Commands.of(
+                    RemoveBrokerGroup.newBuilder().setBrokerGroup(name).setCheckedVersion(version)),
+                this::answerStage);
           } else {
             answer(reasons);
           }
@@ -159,7 +167,7 @@ record BrokerGroupRemoval(
             });
   }
 
-  private void propose(Command command, Runnable then) {
+  private void propose(LogCommand command, Runnable then) {
     Proposals.change(first, command, then, done);
   }
 

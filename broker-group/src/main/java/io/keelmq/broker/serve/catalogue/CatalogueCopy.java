@@ -1,23 +1,26 @@
 package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.rpc.ReplyMapper;
-import io.keelmq.broker.state.codec.CatalogueCodec;
-import io.keelmq.broker.state.codec.DeduplicationCodec;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
-import io.keelmq.broker.state.model.Deduplication;
+import io.keelmq.broker.state.model.LiteBinding;
+import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.CatalogueDeletion;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.GetChangesResponse;
 import io.keelmq.v1.Topic;
+import io.keelmq.v1.log.AlterConsumerGroup;
+import io.keelmq.v1.log.DeleteConsumerGroup;
+import io.keelmq.v1.log.DeleteTopic;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.PauseConsumerGroup;
+import io.keelmq.v1.log.PutBrokerGroups;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 
 /**
  * Translates changes of the catalogue to commands for the log of a broker group that follows it.
@@ -40,22 +43,32 @@ record CatalogueCopy(String group, StateView state) {
   }
 
   /** In the order in which they have to be applied. */
-  List<Command> commands(GetChangesResponse changes) {
-    var commands = new ArrayList<Command>();
+  List<LogCommand> commands(GetChangesResponse changes) {
+    var commands = new ArrayList<LogCommand>();
     if (changes.getBrokerGroupsCount() > 0) {
       List<String> names = names(changes);
-      commands.add(new Command.PutBrokerGroups(names, Math.max(0, names.indexOf(group))));
+      commands.add(
+          Commands.of(
+              PutBrokerGroups.newBuilder()
+                  .addAllBrokerGroups(names)
+                  .setSelf(Math.max(0, names.indexOf(group)))));
     }
     for (CatalogueDeletion topic : changes.getDeletedTopicsList()) {
       if (state.topic(topic.getName()).isPresent()) {
-        commands.add(new Command.DeleteTopic(topic.getName(), OptionalLong.of(topic.getVersion())));
+        commands.add(
+            Commands.of(
+                DeleteTopic.newBuilder()
+                    .setTopic(topic.getName())
+                    .setCatalogueVersion(topic.getVersion())));
       }
     }
     for (CatalogueDeletion consumerGroup : changes.getDeletedConsumerGroupsList()) {
       if (state.consumerGroup(consumerGroup.getName()).isPresent()) {
         commands.add(
-            new Command.DeleteConsumerGroup(
-                consumerGroup.getName(), OptionalLong.of(consumerGroup.getVersion())));
+            Commands.of(
+                DeleteConsumerGroup.newBuilder()
+                    .setConsumerGroup(consumerGroup.getName())
+                    .setCatalogueVersion(consumerGroup.getVersion())));
       }
     }
     for (Topic topic : changes.getTopicsList()) {
@@ -70,29 +83,33 @@ record CatalogueCopy(String group, StateView state) {
     return commands;
   }
 
-  private Command place(Topic topic) {
-    return new Command.PlaceTopic(
-        topic.getTopic(),
-        ReplyMapper.type(topic.getType()),
-        topic.getRetentionMillis(),
-        topic.getRetentionBytes(),
-        CatalogueCodec.spread(topic.getSpread(), group),
-        OptionalLong.empty(),
-        topic.getBrokerChoosesQueue(),
-        Deduplication.ofCode(topic.getDeduplicationValue()),
-        DeduplicationCodec.decode(topic.getGrowthsList()));
+  private LogCommand place(Topic topic) {
+    return Commands.of(
+        Spread.of(topic.getSpread(), group)
+            .newPlacement()
+            .setTopic(topic.getTopic())
+            .setTypeValue(ReplyMapper.type(topic.getType()).code())
+            .setRetentionMillis(topic.getRetentionMillis())
+            .setRetentionBytes(topic.getRetentionBytes())
+            .setBrokerChoosesQueue(topic.getBrokerChoosesQueue())
+            .setDeduplicationValue(topic.getDeduplicationValue())
+            .addAllGrowths(topic.getGrowthsList()));
   }
 
-  private Optional<Command> pause(ConsumerGroup wanted) {
+  private Optional<LogCommand> pause(ConsumerGroup wanted) {
     String name = wanted.getConsumerGroup();
     boolean isPaused =
         state.consumerGroup(name).filter(StateRecords.ConsumerGroup::paused).isPresent();
     return isPaused != wanted.getPaused()
-        ? Optional.of(new Command.PauseConsumerGroup(name, wanted.getPaused()))
+        ? Optional.of(
+            Commands.of(
+                PauseConsumerGroup.newBuilder()
+                    .setConsumerGroup(name)
+                    .setPaused(wanted.getPaused())))
         : Optional.empty();
   }
 
-  private List<Command> copy(ConsumerGroup wanted) {
+  private List<LogCommand> copy(ConsumerGroup wanted) {
     String name = wanted.getConsumerGroup();
     ConsumerGroupSettings settings = ReplyMapper.settings(wanted);
     Optional<ConsumerGroupSettings> present =
@@ -101,15 +118,16 @@ record CatalogueCopy(String group, StateView state) {
       return List.of();
     }
     var alter =
-        new Command.AlterConsumerGroup(
-            name,
-            OptionalLong.of(settings.filterKeepMillis()),
-            OptionalInt.of(settings.maxAttempts()),
-            Optional.of(settings.retryDelaysMillis()),
-            settings.lite());
+        AlterConsumerGroup.newBuilder()
+            .setConsumerGroup(name)
+            .setFilterKeepMillis(settings.filterKeepMillis())
+            .setMaxAttempts(settings.maxAttempts())
+            .setSetsRetryDelays(true)
+            .addAllRetryDelaysMillis(settings.retryDelaysMillis());
+    settings.lite().map(LiteBinding::toProto).ifPresent(alter::setLite);
     return List.of(
-        present.filter(now -> now.with(alter).equals(settings)).isPresent()
-            ? alter
-            : new Command.CreateConsumerGroup(name, settings));
+        present.filter(now -> now.with(alter.build()).equals(settings)).isPresent()
+            ? Commands.of(alter)
+            : Commands.of(settings.toProto(name)));
   }
 }

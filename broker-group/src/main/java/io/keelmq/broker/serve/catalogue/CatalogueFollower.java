@@ -5,13 +5,15 @@ import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.GetChangesRequest;
 import io.keelmq.v1.GetChangesResponse;
+import io.keelmq.v1.log.CatalogueFollowed;
+import io.keelmq.v1.log.LogCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -187,7 +189,7 @@ public final class CatalogueFollower {
   }
 
   /** Limits and the settings of dead letter topics have no version: each answer has all of them. */
-  private List<Command> settings(GetChangesResponse changes) {
+  private List<LogCommand> settings(GetChangesResponse changes) {
     StateView state = context.replica().state();
     var commands = new ArrayList<>(SharedLimits.copy(state, changes.getLimitsMap()));
     if (changes.hasDeadLetterTopics()) {
@@ -206,7 +208,7 @@ public final class CatalogueFollower {
       return storeVersion(after, () -> applyLast(full, after));
     }
     var copy = new CatalogueCopy(context.group(), context.replica().state());
-    List<Command> commands = copy.commands(changes);
+    List<LogCommand> commands = copy.commands(changes);
     if (!copy.isMember(changes)) {
       throw StatusDetails.toException(
           Code.NO_LEADER, "broker group %s is not in the catalogue yet".formatted(context.group()));
@@ -231,7 +233,7 @@ public final class CatalogueFollower {
   private CompletableFuture<Void> storeVersion(
       long version, Supplier<CompletableFuture<Void>> then) {
     return version > context.replica().state().catalogueVersion()
-        ? propose(List.of(new Command.CatalogueFollowed(version)), then)
+        ? propose(List.of(Commands.of(CatalogueFollowed.newBuilder().setVersion(version))), then)
         : then.get();
   }
 
@@ -247,7 +249,7 @@ public final class CatalogueFollower {
    * @param then runs when all are applied; a rejected one is logged and counts as applied
    */
   private CompletableFuture<Void> propose(
-      List<Command> commands, Supplier<CompletableFuture<Void>> then) {
+      List<LogCommand> commands, Supplier<CompletableFuture<Void>> then) {
     if (commands.isEmpty()) {
       return then.get();
     }
@@ -263,14 +265,14 @@ public final class CatalogueFollower {
         context.port().calls());
   }
 
-  private Optional<RpcError> check(Command command, ProposalOutcome outcome) {
+  private Optional<RpcError> check(LogCommand command, ProposalOutcome outcome) {
     if (outcome instanceof ProposalOutcome.Applied applied) {
       if (applied.reply() instanceof Reply.Rejected rejected) {
         LOG.error(
             "group={} cannot copy a change of the catalogue: {} ({})",
             context.group(),
             rejected.message(),
-            command.getClass().getSimpleName());
+            command.getCommandCase());
       }
       return Optional.empty();
     }

@@ -6,7 +6,7 @@ import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.model.Reply;
@@ -47,6 +47,7 @@ import io.keelmq.v1.StoreDueRequest;
 import io.keelmq.v1.StoreDueResponse;
 import io.keelmq.v1.UnsubscribeRequest;
 import io.keelmq.v1.UnsubscribeResponse;
+import io.keelmq.v1.log.BindNamespace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -245,7 +246,12 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
     }
     Proposals.propose(
         context.replica(),
-        List.of(new Command.BindNamespace(request.getTopic(), request.getNamespace(), true)),
+        List.of(
+            Commands.of(
+                BindNamespace.newBuilder()
+                    .setTopic(request.getTopic())
+                    .setNamespace(request.getNamespace())
+                    .setBound(true))),
         (command, outcome) ->
             outcome instanceof ProposalOutcome.Applied applied
                     && applied.reply() instanceof Reply.Rejected rejected

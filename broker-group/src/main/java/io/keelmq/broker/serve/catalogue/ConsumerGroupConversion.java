@@ -7,8 +7,8 @@ import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.CheckConversionResponse;
@@ -17,6 +17,7 @@ import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConvertConsumerGroupRequest;
 import io.keelmq.v1.ConvertRequest;
 import io.keelmq.v1.Origin;
+import io.keelmq.v1.log.ConvertConsumerGroup;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -185,10 +186,10 @@ public record ConsumerGroupConversion(ServerContext first) {
                 Optional.of(request.getOrigin())
                     .filter(origin -> origin.getId() != 0)
                     .map(origin -> new CommandOrigin(origin.getId(), origin.getSequence())),
-                new Command.ConvertConsumerGroup(
-                    wanted.getConsumerGroup(),
-                    ReplyMapper.settings(wanted),
-                    request.getTopicsList()),
+                Commands.of(
+                    ConvertConsumerGroup.newBuilder()
+                        .setTo(ReplyMapper.settings(wanted).toProto(wanted.getConsumerGroup()))
+                        .addAllTopics(request.getTopicsList())),
                 List.of(),
                 outcome -> done.accept(Proposals.unlessAccepted(outcome))));
   }

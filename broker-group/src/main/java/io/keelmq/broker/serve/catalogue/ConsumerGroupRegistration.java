@@ -4,12 +4,13 @@ import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.CatalogueChanges;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.RegisterConsumerGroupsRequest;
+import io.keelmq.v1.log.LogCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -87,7 +88,7 @@ final class ConsumerGroupRegistration {
       done.accept(Optional.of(RpcError.noLeader("the caller has to copy the catalogue first")));
       return;
     }
-    var creations = new ArrayList<Command>();
+    var creations = new ArrayList<LogCommand>();
     for (var group : missing) {
       String name = group.getConsumerGroup();
       if (uncopied.deletedGroups().stream().anyMatch(deleted -> deleted.name().equals(name))) {
@@ -98,7 +99,7 @@ final class ConsumerGroupRegistration {
         done.accept(full.map(ReplyMapper::refusal));
         return;
       }
-      creations.add(new Command.CreateConsumerGroup(name, ReplyMapper.settings(group)));
+      creations.add(Commands.of(ReplyMapper.settings(group).toProto(name)));
     }
     Proposals.propose(first.replica(), creations, done);
   }

@@ -6,7 +6,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.Code;
@@ -16,6 +16,7 @@ import io.keelmq.v1.ListConsumersResponse;
 import io.keelmq.v1.StreamsGrpc;
 import io.keelmq.v1.UnsubscribeRequest;
 import io.keelmq.v1.UnsubscribeResponse;
+import io.keelmq.v1.log.EndSubscription;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -166,7 +167,10 @@ public record ConsumerRemovals(ServerContext first) {
         List.of(
             baseline(context, request)
                 .guarded(
-                    new Command.EndSubscription(request.getConsumerGroup(), request.getTopic()))),
+                    Commands.of(
+                        EndSubscription.newBuilder()
+                            .setConsumerGroup(request.getConsumerGroup())
+                            .setTopic(request.getTopic())))),
         done);
   }
 

@@ -1,15 +1,17 @@
 package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.GetChangesResponse;
+import io.keelmq.v1.log.DeleteConsumerGroup;
+import io.keelmq.v1.log.DeleteTopic;
+import io.keelmq.v1.log.LogCommand;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -60,23 +62,33 @@ final class FullCopy {
   }
 
   /** The deletions that are left to do when there are no further changes. */
-  List<Command> end(StateView state, long version) {
+  List<LogCommand> end(StateView state, long version) {
     if (!running) {
       return List.of();
     }
     running = false;
     // The state ignores deletions up to the version that it has followed.
-    var later = OptionalLong.of(version + 1);
-    var deletions = new ArrayList<Command>();
+    long later = version + 1;
+    var deletions = new ArrayList<LogCommand>();
     state.topics().stream()
         .filter(Topic::isInCatalogue)
         .map(Topic::name)
         .filter(name -> !topics.contains(name))
-        .forEach(name -> deletions.add(new Command.DeleteTopic(name, later)));
+        .forEach(
+            name ->
+                deletions.add(
+                    Commands.of(
+                        DeleteTopic.newBuilder().setTopic(name).setCatalogueVersion(later))));
     state.consumerGroups().stream()
         .map(StateRecords.ConsumerGroup::name)
         .filter(name -> !consumerGroups.contains(name) && state.progress(name).isEmpty())
-        .forEach(name -> deletions.add(new Command.DeleteConsumerGroup(name, later)));
+        .forEach(
+            name ->
+                deletions.add(
+                    Commands.of(
+                        DeleteConsumerGroup.newBuilder()
+                            .setConsumerGroup(name)
+                            .setCatalogueVersion(later))));
     return deletions;
   }
 }

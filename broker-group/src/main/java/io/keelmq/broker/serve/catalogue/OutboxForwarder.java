@@ -2,7 +2,7 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
@@ -12,6 +12,7 @@ import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.DueRun;
 import io.keelmq.v1.StoreDueRequest;
+import io.keelmq.v1.log.HeldForwarded;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -137,7 +138,12 @@ public final class OutboxForwarder {
           .whenComplete(
               (stored, failure) -> {
                 if (failure == null) {
-                  delete(new Command.HeldForwarded(due.topicId(), ids), next);
+                  delete(
+                      HeldForwarded.newBuilder()
+                          .setTopicId(due.topicId())
+                          .addAllHeld(ids.stream().map(HeldId::toProto).toList())
+                          .build(),
+                      next);
                 } else {
                   silent.add(home.get());
                   next.run();
@@ -168,10 +174,10 @@ public final class OutboxForwarder {
       return ids;
     }
 
-    private void delete(Command.HeldForwarded forwarded, Runnable next) {
+    private void delete(HeldForwarded forwarded, Runnable next) {
       Proposals.propose(
           context.replica(),
-          List.of(forwarded),
+          List.of(Commands.of(forwarded)),
           failure -> {
             hasProgress |= failure.isEmpty();
             next.run();

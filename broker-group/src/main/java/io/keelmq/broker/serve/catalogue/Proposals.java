@@ -7,8 +7,8 @@ import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,7 +22,8 @@ final class Proposals {
   private Proposals() {}
 
   /** Proposes commands in order. Each one that is not applied, or is rejected, is a failure. */
-  static void propose(Replica replica, List<Command> commands, Consumer<Optional<RpcError>> done) {
+  static void propose(
+      Replica replica, List<LogCommand> commands, Consumer<Optional<RpcError>> done) {
     propose(replica, commands, (command, outcome) -> unlessAccepted(outcome), done);
   }
 
@@ -42,8 +43,8 @@ final class Proposals {
    */
   static void propose(
       Replica replica,
-      List<Command> commands,
-      BiFunction<Command, ProposalOutcome, Optional<RpcError>> failure,
+      List<LogCommand> commands,
+      BiFunction<LogCommand, ProposalOutcome, Optional<RpcError>> failure,
       Consumer<Optional<RpcError>> done) {
     if (commands.isEmpty()) {
       done.accept(Optional.empty());
@@ -51,7 +52,7 @@ final class Proposals {
     }
     var open = new AtomicInteger(commands.size());
     var failed = new AtomicReference<RpcError>();
-    for (Command command : commands) {
+    for (LogCommand command : commands) {
       replica.propose(
           command,
           outcome -> {
@@ -77,7 +78,7 @@ final class Proposals {
    * @param failed takes the answer to the call otherwise
    */
   static <R> void change(
-      ServerContext context, Command command, Runnable then, Consumer<Answer<R>> failed) {
+      ServerContext context, LogCommand command, Runnable then, Consumer<Answer<R>> failed) {
     context
         .replica()
         .propose(

@@ -3,9 +3,8 @@ package io.keelmq.broker.serve.catalogue;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.codec.CatalogueCodec;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.StateRecords;
@@ -21,6 +20,14 @@ import io.keelmq.v1.ListMessageIdsResponse;
 import io.keelmq.v1.MessageIdPosition;
 import io.keelmq.v1.PrepareQueueRequest;
 import io.keelmq.v1.StoreDueRequest;
+import io.keelmq.v1.log.AdoptMessageIds;
+import io.keelmq.v1.log.CommitOffsets;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.LogQueueOffset;
+import io.keelmq.v1.log.RunHeader;
+import io.keelmq.v1.log.SendMessages;
+import io.keelmq.v1.log.StartSubscription;
+import io.keelmq.v1.log.SubscribeGroup;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,8 +61,7 @@ record QueueTransfers(ServerContext context) {
     MessageIdPage page = state.messageIds(topic.get().id(), after, limit);
     var response =
         ListMessageIdsResponse.newBuilder()
-            .setIds(
-                CatalogueCodec.encode(new Command.AdoptMessageIds(request.getTopic(), page.ids())))
+            .setIds(AdoptMessageIds.newBuilder().setTopic(request.getTopic()).addAllIds(page.ids()))
             .setComplete(page.complete());
     page.last().map(QueueTransfers::position).ifPresent(response::setNext);
     if (request.hasSealedQueue() && topic.get().isSealed(request.getSealedQueue())) {
@@ -124,22 +130,24 @@ record QueueTransfers(ServerContext context) {
    * @param done called once, on any thread, with the reason if the messages may not be stored
    */
   void store(StoreDueRequest request, Consumer<Optional<RpcError>> done) {
-    var runs = new ArrayList<Command.Run>();
+    var runs = new ArrayList<RunHeader>();
     var records = new ArrayList<ByteBuffer>();
     for (DueRun run : request.getRunsList()) {
       runs.add(
-          new Command.Run(
-              request.getTopic(),
-              request.getQueue(),
-              run.getCount(),
-              0,
-              run.getRecords().size(),
-              List.of(run.getId())));
+          RunHeader.newBuilder()
+              .setTopic(request.getTopic())
+              .setQueue(request.getQueue())
+              .setCount(run.getCount())
+              .setRecordBytes(run.getRecords().size())
+              .addMessageIds(run.getId())
+              .build());
       records.add(run.getRecords().asReadOnlyByteBuffer());
     }
     var send =
-        new Command.SendMessages(
-            new Command.ClientMessageIds("outbox of " + request.getSourceGroup()), runs);
+        Commands.of(
+            SendMessages.newBuilder()
+                .setClientId("outbox of " + request.getSourceGroup())
+                .addAllRuns(runs));
     context
         .replica()
         .propose(
@@ -159,10 +167,10 @@ record QueueTransfers(ServerContext context) {
     Proposals.propose(context.replica(), commands(context.replica().state(), request), done);
   }
 
-  static List<Command> commands(StateView state, PrepareQueueRequest request) {
-    var commands = new ArrayList<Command>();
+  static List<LogCommand> commands(StateView state, PrepareQueueRequest request) {
+    var commands = new ArrayList<LogCommand>();
     if (request.getIds().getIdsCount() > 0) {
-      commands.add(CatalogueCodec.decode(request.getIds()));
+      commands.add(Commands.of(request.getIds()));
     }
     String topicName = request.getIds().getTopic();
     Optional<Topic> topic = state.topic(topicName);
@@ -173,22 +181,25 @@ record QueueTransfers(ServerContext context) {
         commands.add(
             group.get().kind() == ConsumptionKind.LEASE
                 ? subscription(topic.get(), group.get(), request.getQueue())
-                : new Command.CommitOffsets(
-                    name,
-                    topicName,
-                    state.epoch(name, topic.get().id()),
-                    List.of(new Command.QueueOffset(request.getQueue(), 0))));
+                : Commands.of(
+                    CommitOffsets.newBuilder()
+                        .setConsumerGroup(name)
+                        .setTopic(topicName)
+                        .setEpoch(state.epoch(name, topic.get().id()))
+                        .addOffsets(LogQueueOffset.newBuilder().setQueue(request.getQueue()))));
       }
     }
     return commands;
   }
 
   /** In the queues that this group has already, "latest" means the start in the other groups. */
-  private static Command subscription(Topic topic, ConsumerGroup group, int newQueue) {
+  private static LogCommand subscription(Topic topic, ConsumerGroup group, int newQueue) {
     // Such a queue may get its first message before the command is applied.
     boolean hasOlderQueue = topic.ownQueues().stream().anyMatch(queue -> queue != newQueue);
     return hasOlderQueue && group.settings().fromLatest()
-        ? new Command.StartSubscription(group.name(), topic.name(), 0)
-        : new Command.SubscribeGroup(group.name(), topic.name());
+        ? Commands.of(
+            StartSubscription.newBuilder().setConsumerGroup(group.name()).setTopic(topic.name()))
+        : Commands.of(
+            SubscribeGroup.newBuilder().setConsumerGroup(group.name()).setTopic(topic.name()));
   }
 }

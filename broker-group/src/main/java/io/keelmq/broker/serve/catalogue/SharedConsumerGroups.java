@@ -4,11 +4,12 @@ import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.CreateConsumerGroupRequest;
+import io.keelmq.v1.log.StartSubscription;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 
@@ -51,7 +52,7 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
    * Reads rows.
    *
    * @param fifo whether a group that has no kind yet becomes a FIFO group
-   * @param youngMillis see {@link Command.StartSubscription}
+   * @param youngMillis see {@link StartSubscription}
    * @param done called once, on any thread, with the outcome in this broker group
    */
   public void subscribe(
@@ -100,10 +101,7 @@ public record SharedConsumerGroups(ServerContext context, CatalogueFollower foll
   private void makeFifo(String name, Runnable then) {
     ConsumerGroupSettings settings = ConsumerGroupSettings.ofFifo();
     Runnable here =
-        () ->
-            context
-                .replica()
-                .propose(new Command.CreateConsumerGroup(name, settings), outcome -> then.run());
+        () -> context.replica().propose(Commands.of(settings.toProto(name)), outcome -> then.run());
     create(
         context,
         name,

@@ -6,10 +6,9 @@ import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.codec.CatalogueCodec;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.DeadLetterSettings;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Topic;
@@ -18,6 +17,7 @@ import io.keelmq.v1.DeadLetterTopics;
 import io.keelmq.v1.GetChangesRequest;
 import io.keelmq.v1.Origin;
 import io.keelmq.v1.ShareDeadLetterSettingsRequest;
+import io.keelmq.v1.log.LogCommand;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -191,7 +191,7 @@ public record SharedDeadLetterTopics(ServerContext context) {
         .propose(
             new Proposal(
                 Optional.of(origin),
-                new Command.PutDeadLetterSettings(settings),
+                Commands.of(settings.toProto()),
                 List.of(),
                 outcome -> {
                   if (outcome instanceof ProposalOutcome.Applied applied
@@ -206,18 +206,18 @@ public record SharedDeadLetterTopics(ServerContext context) {
   /** What the first group sends to the others. */
   static DeadLetterTopics list(StateView first) {
     var list = DeadLetterTopics.newBuilder();
-    first.deadLetterSettings().forEach(settings -> list.addTopics(CatalogueCodec.encode(settings)));
+    first.deadLetterSettings().forEach(settings -> list.addTopics(settings.toProto()));
     return list.build();
   }
 
   /** The commands after which a group has the settings of the list, and no others. */
-  static List<Command> copy(StateView state, DeadLetterTopics list) {
+  static List<LogCommand> copy(StateView state, DeadLetterTopics list) {
     var wanted = new LinkedHashMap<String, DeadLetterSettings>();
     state
         .deadLetterSettings()
         .forEach(own -> wanted.put(own.topic(), DeadLetterSettings.defaults(own.topic())));
-    list.getTopicsList().forEach(one -> wanted.put(one.getTopic(), CatalogueCodec.decode(one)));
-    var commands = new ArrayList<Command>();
+    list.getTopicsList().forEach(one -> wanted.put(one.getTopic(), DeadLetterSettings.of(one)));
+    var commands = new ArrayList<LogCommand>();
     wanted.forEach(
         (topic, settings) -> {
           // A change of this group's part may never have reached the first group.
@@ -227,7 +227,7 @@ public record SharedDeadLetterTopics(ServerContext context) {
                   .filter(part -> part.retentionMillis() != settings.retentionMillis())
                   .isPresent();
           if (partDiffers || !state.deadLetterSettings(topic).equals(settings)) {
-            commands.add(new Command.PutDeadLetterSettings(settings));
+            commands.add(Commands.of(settings.toProto()));
           }
         });
     return commands;

@@ -6,8 +6,11 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.CapacityUse;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.v1.LimitUse;
+import io.keelmq.v1.log.LimitValue;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SetLimits;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -60,14 +63,21 @@ public record SharedLimits(ServerContext context) {
   }
 
   /** The command, if any, after which a group has those limits of the list that it knows. */
-  static List<Command> copy(StateView state, Map<String, Long> list) {
-    List<Command.LimitValue> changed =
+  static List<LogCommand> copy(StateView state, Map<String, Long> list) {
+    List<LimitValue> changed =
         Arrays.stream(Capacity.values())
             .filter(
                 each ->
                     list.containsKey(each.label()) && list.get(each.label()) != state.limit(each))
-            .map(each -> new Command.LimitValue(each.label(), list.get(each.label())))
+            .map(
+                each ->
+                    LimitValue.newBuilder()
+                        .setName(each.label())
+                        .setValue(list.get(each.label()))
+                        .build())
             .toList();
-    return changed.isEmpty() ? List.of() : List.of(new Command.SetLimits(changed));
+    return changed.isEmpty()
+        ? List.of()
+        : List.of(Commands.of(SetLimits.newBuilder().addAllLimits(changed)));
   }
 }

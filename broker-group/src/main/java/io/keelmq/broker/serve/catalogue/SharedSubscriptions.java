@@ -5,7 +5,7 @@ import io.keelmq.broker.serve.rpc.ClockOffset;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Rejection;
@@ -18,6 +18,10 @@ import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AnnounceSubscriptionRequest;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.StartSubscription;
+import io.keelmq.v1.log.SubscribeGroup;
+import io.keelmq.v1.log.SubscriptionAnnounced;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -63,11 +67,13 @@ final class SharedSubscriptions {
             .topic(topicName)
             .filter(found -> youngMillis.isPresent() || isShared(found) || mayBeShared(name));
     if (topic.isEmpty()) {
-      propose(new Command.SubscribeGroup(name, topicName), done);
+      propose(
+          Commands.of(SubscribeGroup.newBuilder().setConsumerGroup(name).setTopic(topicName)),
+          done);
       return;
     }
     propose(
-        new Command.StartSubscription(name, topicName, 0, youngMillis),
+        startCommand(name, topicName, 0, youngMillis),
         outcome -> share(name, topic.get(), () -> done.accept(outcome)));
   }
 
@@ -127,7 +133,11 @@ final class SharedSubscriptions {
     long startMillis = state.startMillis(one.groupId(), one.topicId());
     if (topic.isEmpty() || group.isEmpty() || startMillis == 0) {
       propose(
-          new Command.SubscriptionAnnounced(one.topicId(), one.groupId()), outcome -> done.run());
+          Commands.of(
+              SubscriptionAnnounced.newBuilder()
+                  .setTopicId(one.topicId())
+                  .setConsumerGroupId(one.groupId())),
+          outcome -> done.run());
       return;
     }
     var start =
@@ -165,7 +175,7 @@ final class SharedSubscriptions {
       return;
     }
     propose(
-        new Command.StartSubscription(
+        startCommand(
             start.group().name(),
             start.topic().name(),
             logMillis(start.millis()),
@@ -196,7 +206,11 @@ final class SharedSubscriptions {
       done.run();
       return;
     }
-    var announced = new Command.SubscriptionAnnounced(start.topic().id(), start.group().id());
+    var announced =
+        Commands.of(
+            SubscriptionAnnounced.newBuilder()
+                .setTopicId(start.topic().id())
+                .setConsumerGroupId(start.group().id()));
     List<String> others = SubscriptionInheritance.otherHolders(context, start.topic());
     var request =
         AnnounceSubscriptionRequest.newBuilder()
@@ -283,8 +297,7 @@ final class SharedSubscriptions {
     OptionalLong young =
         request.hasYoungMillis() ? OptionalLong.of(request.getYoungMillis()) : OptionalLong.empty();
     propose(
-        new Command.StartSubscription(
-            request.getConsumerGroup(), request.getTopic(), logMillis(startMillis), young),
+        startCommand(request.getConsumerGroup(), request.getTopic(), logMillis(startMillis), young),
         outcome -> done.accept(reasonToRepeat(outcome)));
   }
 
@@ -305,7 +318,18 @@ final class SharedSubscriptions {
         : Proposals.unlessApplied(outcome);
   }
 
-  private void propose(Command command, Consumer<ProposalOutcome> done) {
+  private static LogCommand startCommand(
+      String consumerGroup, String topic, long startMillis, OptionalLong youngMillis) {
+    var start =
+        StartSubscription.newBuilder()
+            .setConsumerGroup(consumerGroup)
+            .setTopic(topic)
+            .setStartMillis(startMillis);
+    youngMillis.ifPresent(start::setYoungMillis);
+    return Commands.of(start);
+  }
+
+  private void propose(LogCommand command, Consumer<ProposalOutcome> done) {
     context.replica().propose(command, done);
   }
 }

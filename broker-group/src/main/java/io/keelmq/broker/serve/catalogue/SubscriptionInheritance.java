@@ -3,7 +3,7 @@ package io.keelmq.broker.serve.catalogue;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Names;
@@ -14,6 +14,10 @@ import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.ListSubscriptionsRequest;
 import io.keelmq.v1.ListSubscriptionsResponse;
 import io.keelmq.v1.TopicSubscription;
+import io.keelmq.v1.log.ImportOffsets;
+import io.keelmq.v1.log.InheritSubscription;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SubscriptionsInherited;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -144,9 +148,13 @@ final class SubscriptionInheritance {
             .build();
     Consumer<Map<String, ListSubscriptionsResponse>> answered =
         answers -> {
-          List<Command> last =
+          List<LogCommand> last =
               answers.size() == others.size()
-                  ? List.of(new Command.SubscriptionsInherited(topic.id(), topic.version()))
+                  ? List.of(
+                      Commands.of(
+                          SubscriptionsInherited.newBuilder()
+                              .setTopicId(topic.id())
+                              .setVersion(topic.version())))
                   : List.of();
           context.call(
               () -> propose(commands(topic, idsBefore, answers.values()), last, done),
@@ -171,7 +179,7 @@ final class SubscriptionInheritance {
     return groups.stream().filter(group -> !group.equals(context.group())).toList();
   }
 
-  private List<Command> commands(
+  private List<LogCommand> commands(
       Topic topic, Map<String, Long> idsBefore, Collection<ListSubscriptionsResponse> answers) {
     var earliest = new TreeMap<String, TopicSubscription>();
     for (ListSubscriptionsResponse answer : answers) {
@@ -185,7 +193,7 @@ final class SubscriptionInheritance {
       }
     }
     StateView state = context.replica().state();
-    var commands = new ArrayList<Command>();
+    var commands = new ArrayList<LogCommand>();
     earliest.forEach(
         (name, reported) -> {
           Optional<Long> id = state.consumerGroup(name).map(ConsumerGroup::id);
@@ -197,17 +205,24 @@ final class SubscriptionInheritance {
           ConsumerGroupSettings settings = ReplyMapper.settings(reported.getConsumerGroup());
           if (id.isEmpty()) {
             // A group that its first commit created may not be in the catalogue yet.
-            commands.add(new Command.CreateConsumerGroup(name, settings));
+            commands.add(Commands.of(settings.toProto(name)));
           }
           commands.add(
               reported.getImported()
-                  ? new Command.ImportOffsets(name, topic.name(), List.of())
-                  : new Command.InheritSubscription(
-                      topic.id(),
-                      name,
-                      settings.kind(),
-                      reported.getStartQueues(),
-                      context.replica().state().timeline().logMillis(reported.getStartMillis())));
+                  ? Commands.of(
+                      ImportOffsets.newBuilder().setConsumerGroup(name).setTopic(topic.name()))
+                  : Commands.of(
+                      InheritSubscription.newBuilder()
+                          .setTopicId(topic.id())
+                          .setConsumerGroup(name)
+                          .setKindValue(settings.kind().code())
+                          .setStartQueues(reported.getStartQueues())
+                          .setStartMillis(
+                              context
+                                  .replica()
+                                  .state()
+                                  .timeline()
+                                  .logMillis(reported.getStartMillis()))));
         });
     return commands;
   }
@@ -228,7 +243,7 @@ final class SubscriptionInheritance {
    *
    * @param last proposed when all commands are applied
    */
-  private void propose(List<Command> commands, List<Command> last, Runnable done) {
+  private void propose(List<LogCommand> commands, List<LogCommand> last, Runnable done) {
     if (commands.isEmpty()) {
       Proposals.propose(context.replica(), last, failure -> done.run());
       return;

@@ -8,7 +8,7 @@ import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.machine.TopicSelection;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
@@ -16,6 +16,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.FollowRequest;
+import io.keelmq.v1.log.RemoveBrokerGroup;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -146,7 +147,11 @@ public final class TopicMoves {
             .filter(topic -> !pauses.waits(topic.name(), spread(topic).version(), context.now()))
             .findFirst();
     if (unnamed.isPresent()) {
-      var removal = new Command.RemoveBrokerGroup(unnamed.get(), version);
+      var removal =
+          Commands.of(
+              RemoveBrokerGroup.newBuilder()
+                  .setBrokerGroup(unnamed.get())
+                  .setCheckedVersion(version));
       return step(
           done ->
               Proposals.propose(

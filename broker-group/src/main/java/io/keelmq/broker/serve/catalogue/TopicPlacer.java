@@ -7,7 +7,7 @@ import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
@@ -20,9 +20,9 @@ import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.TopicType;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -49,7 +49,7 @@ public final class TopicPlacer {
 
   /** What to propose, or the answer if there is nothing to do. */
   private sealed interface Step {
-    record Propose(Command command) implements Step {}
+    record Propose(LogCommand command) implements Step {}
 
     record Done(Topic topic) implements Step {}
 
@@ -93,18 +93,20 @@ public final class TopicPlacer {
                       .formatted(
                           wanted.getTopic(), present.get().type(), present.get().openQueues())));
     }
+    Spread spread =
+        SpreadChanges.ofNew(
+            wanted.getTopic(), queues, groups.stream().distinct().toList(), first.group());
     return new Step.Propose(
-        new Command.PlaceTopic(
-            wanted.getTopic(),
-            ReplyMapper.type(wanted.getType()),
-            wanted.getRetentionMillis(),
-            wanted.getRetentionBytes(),
-            SpreadChanges.ofNew(
-                wanted.getTopic(), queues, groups.stream().distinct().toList(), first.group()),
-            OptionalLong.of(0),
-            wanted.getBrokerChoosesQueue(),
-            Deduplication.ofCode(wanted.getDeduplicationValue()),
-            List.of()));
+        Commands.of(
+            spread
+                .newPlacement()
+                .setTopic(wanted.getTopic())
+                .setTypeValue(ReplyMapper.type(wanted.getType()).code())
+                .setRetentionMillis(wanted.getRetentionMillis())
+                .setRetentionBytes(wanted.getRetentionBytes())
+                .setReplaces(0)
+                .setBrokerChoosesQueue(wanted.getBrokerChoosesQueue())
+                .setDeduplicationValue(wanted.getDeduplicationValue())));
   }
 
   /** Priorities order the messages of one broker group, so such a topic gets only one. */
@@ -190,20 +192,29 @@ public final class TopicPlacer {
     List<String> open = state.brokerGroups().open();
     Spread grown = SpreadChanges.grown(aimed, queues, open);
     var place =
-        new Command.PlaceTopic(
-            topic.name(),
-            request.hasType() ? ReplyMapper.type(request.getType()) : topic.type(),
-            request.hasRetentionMillis() ? request.getRetentionMillis() : topic.retentionMillis(),
-            request.hasRetentionBytes() ? request.getRetentionBytes() : topic.retentionBytes(),
-            grown,
-            OptionalLong.of(version(topic)),
-            request.hasBrokerChoosesQueue()
-                ? request.getBrokerChoosesQueue()
-                : topic.brokerChoosesQueue(),
-            request.hasDeduplication()
-                ? Deduplication.ofCode(request.getDeduplicationValue())
-                : topic.deduplication(),
-            List.of());
+        Commands.of(
+            grown
+                .newPlacement()
+                .setTopic(topic.name())
+                .setTypeValue(
+                    (request.hasType() ? ReplyMapper.type(request.getType()) : topic.type()).code())
+                .setRetentionMillis(
+                    request.hasRetentionMillis()
+                        ? request.getRetentionMillis()
+                        : topic.retentionMillis())
+                .setRetentionBytes(
+                    request.hasRetentionBytes()
+                        ? request.getRetentionBytes()
+                        : topic.retentionBytes())
+                .setReplaces(version(topic))
+                .setBrokerChoosesQueue(
+                    request.hasBrokerChoosesQueue()
+                        ? request.getBrokerChoosesQueue()
+                        : topic.brokerChoosesQueue())
+                .setDeduplicationValue(
+                    request.hasDeduplication()
+                        ? request.getDeduplicationValue()
+                        : topic.deduplication().code()));
     return new Step.Propose(baseline.guarded(place));
   }
 
@@ -218,7 +229,7 @@ public final class TopicPlacer {
   }
 
   private static long version(Topic topic) {
-    return topic.spread().map(Spread::version).orElse(Command.PlaceTopic.WHOLE);
+    return topic.spread().map(Spread::version).orElse(Commands.WHOLE);
   }
 
   /**
@@ -249,16 +260,16 @@ public final class TopicPlacer {
     }
     Topic topic = present.get();
     return new Step.Propose(
-        new Command.PlaceTopic(
-            topic.name(),
-            topic.type(),
-            topic.retentionMillis(),
-            topic.retentionBytes(),
-            next.get(),
-            OptionalLong.of(version(topic)),
-            topic.brokerChoosesQueue(),
-            topic.deduplication(),
-            List.of()));
+        Commands.of(
+            next.get()
+                .newPlacement()
+                .setTopic(topic.name())
+                .setTypeValue(topic.type().code())
+                .setRetentionMillis(topic.retentionMillis())
+                .setRetentionBytes(topic.retentionBytes())
+                .setReplaces(version(topic))
+                .setBrokerChoosesQueue(topic.brokerChoosesQueue())
+                .setDeduplicationValue(topic.deduplication().code())));
   }
 
   private void decide(Function<StateView, Step> step, int attempt, Consumer<Answer<Topic>> done) {

@@ -7,13 +7,16 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.StartSubscription;
+import io.keelmq.v1.log.SubscribeGroup;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -34,7 +37,7 @@ public record ConsumerGroupCreator(
   /**
    * Runs at the leader. Reads rows, so call it only where that is allowed.
    *
-   * @param youngMillis see {@link Command.StartSubscription}
+   * @param youngMillis see {@link StartSubscription}
    * @param done called once, on any thread
    */
   public void subscribe(
@@ -157,7 +160,7 @@ public record ConsumerGroupCreator(
       return;
     }
     propose(
-        new Command.CreateConsumerGroup(groupName, settings(topic)),
+        Commands.of(settings(topic).toProto(groupName)),
         made -> {
           // Refused: another client has created the group meanwhile, with other settings. They
           // stay.
@@ -176,7 +179,10 @@ public record ConsumerGroupCreator(
       OptionalLong youngMillis,
       Consumer<LeaderCall.Answer<Boolean>> done) {
     if (shared.isEmpty()) {
-      propose(new Command.SubscribeGroup(groupName, topic.name()), done);
+      propose(
+          Commands.of(
+              SubscribeGroup.newBuilder().setConsumerGroup(groupName).setTopic(topic.name())),
+          done);
       return;
     }
     context.call(
@@ -192,7 +198,7 @@ public record ConsumerGroupCreator(
         full -> done.accept(new LeaderCall.Answer.NotDone<>(full)));
   }
 
-  private void propose(Command command, Consumer<LeaderCall.Answer<Boolean>> done) {
+  private void propose(LogCommand command, Consumer<LeaderCall.Answer<Boolean>> done) {
     context
         .replica()
         .propose(

@@ -2,7 +2,7 @@ package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Subscription;
@@ -10,6 +10,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.IsConsumedRequest;
 import io.keelmq.v1.IsConsumedResponse;
+import io.keelmq.v1.log.AwaitMessageGroups;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -193,10 +194,18 @@ final class EarlierQueues {
       if (awaited.filter(open::containsAll).isPresent()) {
         endLater();
       } else {
+        Subscription at = at(queue);
+        var await =
+            AwaitMessageGroups.newBuilder()
+                .setTopicId(at.topicId())
+                .setConsumerGroupId(at.groupId())
+                .setQueue(queue)
+                .setGeneration(wait.generation)
+                .addAllMessageGroupHashes(open);
         context
             .replica()
             .propose(
-                new Command.AwaitMessageGroups(at(queue), wait.generation, List.copyOf(open)),
+                Commands.of(await),
                 outcome -> {
                   if (outcome instanceof ProposalOutcome.Applied) {
                     mail.post(this::end);

@@ -2,9 +2,9 @@ package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.serve.consume.OwnedLeases.Owned;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.List;
 
 /** Returns the leases of a client that has gone away without an answer. Stateless. */
@@ -29,9 +29,9 @@ final class GoneClient {
               .batch(key.groupId(), key.topicId(), lease.queue(), lease.id())
               .filter(batch -> batch.unanswered().times() >= blamedFrom)
               .isPresent();
-      SettlementKind kind = isBlamed ? SettlementKind.CRASH : SettlementKind.ABANDON;
+      SettleLeases.Kind kind = isBlamed ? SettleLeases.Kind.CRASH : SettleLeases.Kind.ABANDON;
       settles.add(
-          lease, countsApart ? kind : SettlementKind.NACK, OffsetSet.EMPTY, 0, messages -> {});
+          lease, countsApart ? kind : SettleLeases.Kind.NACK, OffsetSet.EMPTY, 0, messages -> {});
     }
   }
 }

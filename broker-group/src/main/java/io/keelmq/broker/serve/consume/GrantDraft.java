@@ -2,12 +2,15 @@ package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.serve.read.MessageGroupHash;
 import io.keelmq.broker.serve.read.RecordSource;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords.Batch;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.Waits;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -34,7 +37,7 @@ final class GrantDraft {
   private final LongPredicate held;
   private final IntUnaryOperator room;
 
-  private final List<Command.Grant> grants = new ArrayList<>();
+  private final List<GrantLeases.Grant> grants = new ArrayList<>();
   private final List<List<StoredRun>> runs = new ArrayList<>();
   private final List<LeaseId> ready = new ArrayList<>();
   private final Set<Long> hashes = new HashSet<>();
@@ -154,12 +157,12 @@ final class GrantDraft {
   }
 
   /** Adds a grant of the next messages of a name in a lite topic. */
-  void addOfName(Command.Candidates next, int times, long moreBytes, List<StoredRun> its) {
+  void addOfName(Candidates next, int times, long moreBytes, List<StoredRun> its) {
     took(times);
-    messages += next.offsets().size();
+    messages += OffsetSet.of(next.getOffsets()).size();
     bytes += moreBytes;
     parts++;
-    end(new Command.FromNames(List.of(next)), its);
+    end(GrantLeases.Grant.newBuilder().setFromNames(true).addCandidates(next).build(), its);
   }
 
   /**
@@ -239,7 +242,14 @@ final class GrantDraft {
 
   /** Ends the current grant. */
   void endFromCursor(long from, long to, List<StoredRun> itsRuns) {
-    end(new Command.FromCursor(from, to, takeCandidates(), takeWaiting()), itsRuns);
+    end(
+        GrantLeases.Grant.newBuilder()
+            .setFromOffset(from)
+            .setToOffset(to)
+            .addAllCandidates(takeCandidates())
+            .addAllWaits(takeWaiting())
+            .build(),
+        itsRuns);
     fromCursor = true;
   }
 
@@ -249,10 +259,8 @@ final class GrantDraft {
    * @param take the offsets to lease
    */
   void addReady(Batch batch, OffsetSet take, long moreBytes, OffsetSet done, List<StoredRun> its) {
-    List<Command.Candidates> taken =
-        take.isEmpty()
-            ? List.of()
-            : List.of(new Command.Candidates(batch.messageGroupHash(), take));
+    List<Candidates> taken =
+        take.isEmpty() ? List.of() : List.of(Commands.candidates(batch.messageGroupHash(), take));
     if (!take.isEmpty()) {
       hashes.add(batch.messageGroupHash());
       took(batch.unanswered().times());
@@ -260,7 +268,7 @@ final class GrantDraft {
     messages += take.size();
     bytes += moreBytes;
     parts += taken.size();
-    end(new Command.FromReady(batch.id(), taken, done), its);
+    end(fromBatch(batch, done).addAllCandidates(taken).build(), its);
     ready.add(batch.id());
   }
 
@@ -269,19 +277,29 @@ final class GrantDraft {
     if (hasCandidates()) {
       took(batch.unanswered().times());
     }
-    end(new Command.FromReady(batch.id(), takeCandidates(), done, takeWaiting()), itsRuns);
+    end(
+        fromBatch(batch, done)
+            .addAllCandidates(takeCandidates())
+            .addAllWaits(takeWaiting())
+            .build(),
+        itsRuns);
     ready.add(batch.id());
   }
 
-  private void end(Command.Grant grant, List<StoredRun> itsRuns) {
+  private static GrantLeases.Grant.Builder fromBatch(Batch batch, OffsetSet done) {
+    var grant = GrantLeases.Grant.newBuilder().setReady(batch.id().toProto());
+    return done.isEmpty() ? grant : grant.setDone(done.toProto());
+  }
+
+  private void end(GrantLeases.Grant grant, List<StoredRun> itsRuns) {
     parts++;
     grants.add(grant);
     runs.add(List.copyOf(itsRuns));
   }
 
-  private List<Command.Candidates> takeCandidates() {
-    var taken = new ArrayList<Command.Candidates>(candidates.size());
-    candidates.forEach((hash, offsets) -> taken.add(new Command.Candidates(hash, offsets.build())));
+  private List<Candidates> takeCandidates() {
+    var taken = new ArrayList<Candidates>(candidates.size());
+    candidates.forEach((hash, offsets) -> taken.add(Commands.candidates(hash, offsets.build())));
     for (Long hash : candidates.keySet()) {
       if (!blockedHashes.contains(hash)) {
         hashes.add(hash);
@@ -293,13 +311,18 @@ final class GrantDraft {
     return taken;
   }
 
-  private List<Command.Waits> takeWaiting() {
-    var taken = new ArrayList<Command.Waits>(waiting.size() + waitingGroups.size());
+  private List<Waits> takeWaiting() {
+    var taken = new ArrayList<Waits>(waiting.size() + waitingGroups.size());
     for (Map<?, Waiting> some : List.of(waiting, waitingGroups)) {
       some.values()
           .forEach(
               one ->
-                  taken.add(new Command.Waits(one.hash(), one.offsets().build(), one.filters())));
+                  taken.add(
+                      Waits.newBuilder()
+                          .setMessageGroupHash(one.hash())
+                          .setOffsets(one.offsets().build().toProto())
+                          .addAllFilters(one.filters())
+                          .build()));
     }
     hashes.addAll(waitingGroups.keySet());
     parts += taken.size();

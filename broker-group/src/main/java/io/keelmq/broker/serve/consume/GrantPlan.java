@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.consume;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.v1.log.GrantLeases;
 import java.util.List;
 import java.util.Set;
 
@@ -28,7 +28,7 @@ record GrantPlan(
     boolean fromCursor,
     List<LeaseId> ready,
     Set<Long> hashes,
-    List<Command.Grant> grants,
+    List<GrantLeases.Grant> grants,
     List<List<StoredRun>> runs,
     int judgedUpTo,
     boolean single) {}

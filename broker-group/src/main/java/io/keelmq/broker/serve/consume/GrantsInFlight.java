@@ -6,10 +6,13 @@ import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.GrantLeases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -109,17 +112,18 @@ final class GrantsInFlight {
     planned.add(
         new Proposal(
             Optional.empty(),
-            new Command.GrantLeases(
-                consumerGroup,
-                topic,
-                plan.queue(),
-                plan.generation(),
-                stream.clientId(),
-                stream.attemptId(),
-                stream.invisibleMillis(),
-                plan.grants(),
-                plan.judgedUpTo(),
-                suspects.proposed(plan)),
+            Commands.of(
+                GrantLeases.newBuilder()
+                    .setConsumerGroup(consumerGroup)
+                    .setTopic(topic)
+                    .setQueue(plan.queue())
+                    .setGeneration(plan.generation())
+                    .setClientId(stream.clientId())
+                    .setAttemptId(stream.attemptId())
+                    .setInvisibleMillis(stream.invisibleMillis())
+                    .addAllGrants(plan.grants())
+                    .setJudgedUpTo(plan.judgedUpTo())
+                    .setPrefetched(suspects.proposed(plan))),
             List.of(),
             outcome -> mail.post(() -> ended(plan, outcome)),
             OptionalLong.of(term)));
@@ -200,9 +204,9 @@ final class GrantsInFlight {
   }
 
   private static boolean isInQueueOrder(GrantPlan plan, Reply.Lease lease) {
-    for (Command.Candidates some : plan.grants().get(lease.grant()).candidates()) {
-      if (some.messageGroupHash() == QueueOrder.HASH) {
-        return some.offsets().contains(lease.offsets().first());
+    for (Candidates some : plan.grants().get(lease.grant()).getCandidatesList()) {
+      if (some.getMessageGroupHash() == QueueOrder.HASH) {
+        return OffsetSet.of(some.getOffsets()).contains(lease.offsets().first());
       }
     }
     return false;

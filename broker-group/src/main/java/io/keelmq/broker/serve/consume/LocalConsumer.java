@@ -5,7 +5,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
@@ -20,6 +20,7 @@ import io.keelmq.v1.Settle;
 import io.keelmq.v1.SettleReceipt;
 import io.keelmq.v1.Settlement;
 import io.keelmq.v1.Trimmed;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -236,12 +237,10 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
         LeaseKey lease = LeaseKey.of(settlement.getLease());
         settles.add(
             lease,
-            new Command.Settlement(
-                kind(settlement),
-                lease.id(),
-                offsets(settlement),
-                settlement.getMillis(),
-                error(settlement)),
+            Commands.settlement(
+                    kind(settlement), lease.id(), offsets(settlement), settlement.getMillis())
+                .setError(error(settlement))
+                .build(),
             decided);
       }
     }
@@ -258,13 +257,13 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
     return error.substring(0, Character.isHighSurrogate(error.charAt(end - 1)) ? end - 1 : end);
   }
 
-  private static Command.SettlementKind kind(Settlement settlement) {
+  private static SettleLeases.Kind kind(Settlement settlement) {
     return switch (settlement.getKind()) {
-      case ACK -> Command.SettlementKind.ACK;
-      case NACK -> Command.SettlementKind.NACK;
-      case EXTEND -> Command.SettlementKind.EXTEND;
-      case RELEASE -> Command.SettlementKind.RELEASE;
-      case DEAD_LETTER -> Command.SettlementKind.DEAD_LETTER;
+      case ACK -> SettleLeases.Kind.ACK;
+      case NACK -> SettleLeases.Kind.NACK;
+      case EXTEND -> SettleLeases.Kind.EXTEND;
+      case RELEASE -> SettleLeases.Kind.RELEASE;
+      case DEAD_LETTER -> SettleLeases.Kind.DEAD_LETTER;
       case SETTLEMENT_KIND_UNSPECIFIED, UNRECOGNIZED ->
           throw new IllegalArgumentException("settlement kind was not checked");
     };

@@ -4,7 +4,6 @@ import io.keelmq.broker.serve.consume.OwnedLeases.Owned;
 import io.keelmq.broker.serve.consume.OwnedLeases.Owner;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -12,6 +11,7 @@ import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.Batch;
 import io.keelmq.v1.ConsumeResponse;
 import io.keelmq.v1.LeasesLost;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -326,7 +326,7 @@ final class PlannerClients {
       leases.remove(lease);
       settles.add(
           lease,
-          Command.SettlementKind.RELEASE,
+          SettleLeases.Kind.RELEASE,
           OffsetSet.EMPTY,
           0,
           messages -> {
@@ -350,12 +350,12 @@ final class PlannerClients {
    * @param done called when the lease does not have these offsets any more
    */
   void release(LeaseKey lease, OffsetSet offsets, Runnable done) {
-    settles.add(lease, Command.SettlementKind.RELEASE, offsets, 0, messages -> done.run());
+    settles.add(lease, SettleLeases.Kind.RELEASE, offsets, 0, messages -> done.run());
   }
 
   /** Acknowledges messages that retention has removed. */
   void drop(LeaseKey lease, OffsetSet offsets) {
-    settles.add(lease, Command.SettlementKind.ACK, offsets, 0, messages -> {});
+    settles.add(lease, SettleLeases.Kind.ACK, offsets, 0, messages -> {});
   }
 
   /** Returns the leases of clients that are gone, and checks those that are due. */
@@ -391,7 +391,7 @@ final class PlannerClients {
     }
     settles.add(
         owned.lease,
-        Command.SettlementKind.EXTEND,
+        SettleLeases.Kind.EXTEND,
         OffsetSet.EMPTY,
         Math.max(Limits.MIN_INVISIBLE_MILLIS, stream.invisibleMillis()),
         messages -> {

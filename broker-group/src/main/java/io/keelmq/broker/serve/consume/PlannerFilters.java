@@ -6,13 +6,14 @@ import io.keelmq.broker.serve.read.MessageFilter;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.GroupFilter;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.log.UpdateFilters;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
@@ -304,7 +305,13 @@ final class PlannerFilters {
         .propose(
             new Proposal(
                 Optional.empty(),
-                new Command.UpdateFilters(consumerGroup, topic, joined, left, expired),
+                Commands.of(
+                    UpdateFilters.newBuilder()
+                        .setConsumerGroup(consumerGroup)
+                        .setTopic(topic)
+                        .addAllJoined(joined.stream().map(FilterText::toProto).toList())
+                        .addAllLeft(left)
+                        .addAllExpired(expired)),
                 List.of(),
                 outcome -> mail.post(() -> updated(joining, left, expired, outcome)),
                 OptionalLong.of(term)));

@@ -4,12 +4,13 @@ import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.LiteView;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.v1.log.Candidates;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -190,7 +191,7 @@ final class PlannerNames implements PlanSource {
       lite.next(key.groupId(), name, draft.messagesLeft())
           .filter(
               next ->
-                  !planned.containsKey(next.messageGroupHash())
+                  !planned.containsKey(next.getMessageGroupHash())
                       && lite.isSubscribed(key.groupId(), stream.clientId(), name))
           .ifPresent(next -> add(draft, name, next, times));
     }
@@ -203,14 +204,14 @@ final class PlannerNames implements PlanSource {
   }
 
   /** Adds what fits. A message that retention has deleted has no run: its delivery drops it. */
-  private void add(GrantDraft draft, String name, Command.Candidates next, int times) {
-    List<StoredRun> runs =
-        RecordSource.runs(state, key.topicId(), Topic.LITE_QUEUE, next.offsets());
-    GrantDraft.Fit fit = draft.fit(next.offsets(), runs);
-    OffsetSet taken = fit.messages() == 0 ? next.offsets() : next.offsets().lowest(fit.messages());
+  private void add(GrantDraft draft, String name, Candidates next, int times) {
+    OffsetSet offsets = OffsetSet.of(next.getOffsets());
+    List<StoredRun> runs = RecordSource.runs(state, key.topicId(), Topic.LITE_QUEUE, offsets);
+    GrantDraft.Fit fit = draft.fit(offsets, runs);
+    OffsetSet taken = fit.messages() == 0 ? offsets : offsets.lowest(fit.messages());
     draft.addOfName(
-        new Command.Candidates(next.messageGroupHash(), taken), times, fit.bytes(), runs);
-    planned.put(next.messageGroupHash(), name);
+        Commands.candidates(next.getMessageGroupHash(), taken), times, fit.bytes(), runs);
+    planned.put(next.getMessageGroupHash(), name);
   }
 
   @Override
@@ -222,7 +223,7 @@ final class PlannerNames implements PlanSource {
             plan.grants()
                 .forEach(
                     grant ->
-                        activate(planned.remove(grant.candidates().get(0).messageGroupHash())));
+                        activate(planned.remove(grant.getCandidates(0).getMessageGroupHash())));
     if (leased == 0) {
       mail.later(EMPTY_PAUSE_MILLIS, release);
     } else {

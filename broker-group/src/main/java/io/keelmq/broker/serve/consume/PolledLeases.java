@@ -3,9 +3,9 @@ package io.keelmq.broker.serve.consume;
 import io.keelmq.broker.serve.consume.OwnedLeases.Owned;
 import io.keelmq.broker.serve.consume.OwnedLeases.Owner;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords.Batch;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -298,7 +298,7 @@ public final class PolledLeases {
   private void extend(Owned owned) {
     settles.add(
         owned.lease,
-        SettlementKind.EXTEND,
+        SettleLeases.Kind.EXTEND,
         OffsetSet.EMPTY,
         EXTENDED_MILLIS,
         messages -> {
@@ -311,7 +311,7 @@ public final class PolledLeases {
   private void disown(Owned owned) {
     settles.add(
         owned.lease,
-        SettlementKind.DISOWN,
+        SettleLeases.Kind.DISOWN,
         OffsetSet.EMPTY,
         DOUBTFUL_MILLIS,
         messages -> {

@@ -5,10 +5,11 @@ import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -47,7 +48,7 @@ final class SettleBatches {
 
   private record Queue(int queue, int generation) {}
 
-  private record Waiting(Command.Settlement settlement, Decided decided) {}
+  private record Waiting(SettleLeases.Settlement settlement, Decided decided) {}
 
   private final ServerContext context;
   private final String consumerGroup;
@@ -77,7 +78,7 @@ final class SettleBatches {
   }
 
   /** Adds a settlement. Must be followed by {@link #flush}. */
-  void add(LeaseKey lease, Command.Settlement settlement, Decided decided) {
+  void add(LeaseKey lease, SettleLeases.Settlement settlement, Decided decided) {
     waiting
         .computeIfAbsent(new Queue(lease.queue(), lease.generation()), key -> new ArrayDeque<>())
         .add(new Waiting(settlement, decided));
@@ -89,14 +90,10 @@ final class SettleBatches {
    * @param done gets the number of settled messages; 0 if the lease does not exist any more
    */
   void add(
-      LeaseKey lease,
-      Command.SettlementKind kind,
-      OffsetSet offsets,
-      long millis,
-      IntConsumer done) {
+      LeaseKey lease, SettleLeases.Kind kind, OffsetSet offsets, long millis, IntConsumer done) {
     add(
         lease,
-        new Command.Settlement(kind, lease.id(), offsets, millis),
+        Commands.settlement(kind, lease.id(), offsets, millis).build(),
         new Decided() {
           @Override
           public void by(Reply.SettledPart part) {
@@ -145,7 +142,7 @@ final class SettleBatches {
     var batch = new ArrayList<Waiting>();
     int ranges = 0;
     while (!from.isEmpty() && batch.size() < Limits.MAX_SETTLEMENTS) {
-      ranges += from.peek().settlement().offsets().ranges();
+      ranges += from.peek().settlement().getOffsets().getGapsAndCountsCount() / 2;
       if (ranges > MAX_RANGES && !batch.isEmpty()) {
         break;
       }
@@ -156,7 +153,7 @@ final class SettleBatches {
 
   private void propose(Queue queue, List<Waiting> batch) {
     inFlight++;
-    var settlements = new ArrayList<Command.Settlement>(batch.size());
+    var settlements = new ArrayList<SettleLeases.Settlement>(batch.size());
     for (Waiting one : batch) {
       settlements.add(one.settlement());
     }
@@ -165,8 +162,13 @@ final class SettleBatches {
         .propose(
             new Proposal(
                 Optional.empty(),
-                new Command.SettleLeases(
-                    consumerGroup, topic, queue.queue(), queue.generation(), settlements),
+                Commands.of(
+                    SettleLeases.newBuilder()
+                        .setConsumerGroup(consumerGroup)
+                        .setTopic(topic)
+                        .setQueue(queue.queue())
+                        .setGeneration(queue.generation())
+                        .addAllSettlements(settlements)),
                 List.of(),
                 outcome -> owner.execute(() -> ended(queue, batch, outcome)),
                 term));

@@ -2,11 +2,12 @@ package io.keelmq.broker.serve.offsets;
 
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.CatalogueGrpc;
 import io.keelmq.v1.IsConsumedRequest;
+import io.keelmq.v1.log.LockChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -32,12 +33,12 @@ record LockOrder(ServerContext context) {
    *
    * @param done called once, on any thread, with the command without the queues that have to wait
    */
-  void allowed(Command.LockQueues command, Consumer<Command.LockQueues> done) {
+  void allowed(LockChange command, Consumer<LockChange> done) {
     StateView state = context.replica().state();
-    Optional<Spread> spread = state.topic(command.topic()).flatMap(Topic::spread);
+    Optional<Spread> spread = state.topic(command.getTopic()).flatMap(Topic::spread);
     Set<Integer> waiting = ConcurrentHashMap.newKeySet();
     var questions = new ArrayList<Question>();
-    for (int queue : spread.isPresent() ? command.queues() : List.<Integer>of()) {
+    for (int queue : spread.isPresent() ? command.getQueuesList() : List.<Integer>of()) {
       if (spread.get().moves().opening() == queue) {
         // The group of the earlier queue may not know yet that it is closed, and store more.
         waiting.add(queue);
@@ -72,19 +73,19 @@ record LockOrder(ServerContext context) {
     answered.run();
   }
 
-  private static boolean isRenewal(StateView state, Command.LockQueues command, int queue) {
+  private static boolean isRenewal(StateView state, LockChange command, int queue) {
     return state
-        .lock(command.consumerGroup(), command.topic(), queue)
-        .filter(lock -> lock.owner().equals(command.owner()))
+        .lock(command.getConsumerGroup(), command.getTopic(), queue)
+        .filter(lock -> lock.owner().equals(LockOwner.of(command)))
         .isPresent();
   }
 
-  private void ask(Command.LockQueues command, Question question, Consumer<Boolean> isConsumed) {
+  private void ask(LockChange command, Question question, Consumer<Boolean> isConsumed) {
     var request =
         IsConsumedRequest.newBuilder()
-            .setTopic(command.topic())
+            .setTopic(command.getTopic())
             .setQueue(question.earlier())
-            .setConsumerGroup(command.consumerGroup())
+            .setConsumerGroup(command.getConsumerGroup())
             .build();
     context
         .groups()
@@ -95,11 +96,11 @@ record LockOrder(ServerContext context) {
             (answer, failure) -> isConsumed.accept(failure == null && answer.getConsumed()));
   }
 
-  private static Command.LockQueues without(Command.LockQueues command, Set<Integer> queues) {
-    return new Command.LockQueues(
-        command.consumerGroup(),
-        command.topic(),
-        command.owner(),
-        command.queues().stream().filter(queue -> !queues.contains(queue)).toList());
+  private static LockChange without(LockChange command, Set<Integer> queues) {
+    return command.toBuilder()
+        .clearQueues()
+        .addAllQueues(
+            command.getQueuesList().stream().filter(queue -> !queues.contains(queue)).toList())
+        .build();
   }
 }

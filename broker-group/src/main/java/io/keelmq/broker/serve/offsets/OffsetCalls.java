@@ -8,8 +8,6 @@ import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.FilterLists;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.codec.OffsetCodec;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LockOwner;
@@ -23,6 +21,15 @@ import io.keelmq.v1.GetPositionResponse;
 import io.keelmq.v1.LockedQueues;
 import io.keelmq.v1.OffsetsChanged;
 import io.keelmq.v1.OffsetsGrpc;
+import io.keelmq.v1.log.HandOver;
+import io.keelmq.v1.log.LockChange;
+import io.keelmq.v1.log.MarkRetries;
+import io.keelmq.v1.log.NotePull;
+import io.keelmq.v1.log.OpenGroupTopic;
+import io.keelmq.v1.log.SendBack;
+import io.keelmq.v1.log.SetMemberFilters;
+import io.keelmq.v1.log.SetOffsets;
+import io.keelmq.v1.log.StartOffsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -52,7 +59,7 @@ public record OffsetCalls(BrokerGroups groups) {
    *
    * @param committed 0 in a retry queue, and in a queue that was added after the group started,
    *     until the group commits another offset
-   * @param epoch raised by each reset; see {@link Command.Commit}
+   * @param epoch raised by each reset; see {@link SetOffsets.Commit}
    * @param firstStoreMillis log time of the message at {@code firstOffset}; may be empty with a
    *     commit
    * @param lowestPull see {@link StateRecords.QueueStart}; empty with a commit
@@ -92,7 +99,7 @@ public record OffsetCalls(BrokerGroups groups) {
   }
 
   /**
-   * @param starts whether a consumer asks; see {@link Command.StartOffsets}
+   * @param starts whether a consumer asks; see {@link StartOffsets}
    */
   public CompletableFuture<Position> position(
       String consumerGroup, String topic, int queue, boolean starts) {
@@ -164,28 +171,32 @@ public record OffsetCalls(BrokerGroups groups) {
                     "a broker group that may know an earlier start of this consumer group does not answer: try again"));
   }
 
-  /** See {@link Command.SetOffsets}. Queues without a broker group are skipped. */
+  /** See {@link SetOffsets}. Queues without a broker group are skipped. */
   public CompletableFuture<Void> commit(
-      String consumerGroup, String topic, List<Command.Commit> commits) {
+      String consumerGroup, String topic, List<SetOffsets.Commit> commits) {
     return inEachGroup(
             topic,
             commits,
-            Command.Commit::queue,
+            SetOffsets.Commit::getQueue,
             (group, some) ->
                 call(
                     group,
                     OffsetsGrpc.getCommitMethod(),
-                    OffsetCodec.encode(new Command.SetOffsets(consumerGroup, topic, some)),
+                    SetOffsets.newBuilder()
+                        .setConsumerGroup(consumerGroup)
+                        .setTopic(topic)
+                        .addAllCommits(some)
+                        .build(),
                     OffsetsAtLeader::commit))
         .thenAccept(all -> {});
   }
 
-  public CompletableFuture<Void> notePull(Command.NotePull note) {
+  public CompletableFuture<Void> notePull(NotePull note) {
     return callAtQueue(
-            note.topic(),
-            note.queue(),
+            note.getTopic(),
+            note.getQueue(),
             OffsetsGrpc.getNoteMethod(),
-            OffsetCodec.encode(note),
+            note,
             OffsetsAtLeader::note)
         .thenAccept(changed -> {});
   }
@@ -206,7 +217,7 @@ public record OffsetCalls(BrokerGroups groups) {
                 call(
                     group,
                     OffsetsGrpc.getLockMethod(),
-                    OffsetCodec.locks(consumerGroup, topic, owner, some),
+                    locks(consumerGroup, topic, owner, some),
                     OffsetsAtLeader::lock))
         .thenCompose(OffsetCalls::owned);
   }
@@ -234,7 +245,7 @@ public record OffsetCalls(BrokerGroups groups) {
                 call(
                     group,
                     OffsetsGrpc.getUnlockMethod(),
-                    OffsetCodec.locks(consumerGroup, topic, owner, some),
+                    locks(consumerGroup, topic, owner, some),
                     OffsetsAtLeader::unlock))
         .thenAccept(all -> {});
   }
@@ -252,28 +263,39 @@ public record OffsetCalls(BrokerGroups groups) {
       int reconsumeTimes,
       long delayMillis) {
     return sendBack(
-        new Command.SendBack(
-            consumerGroup, topic, queue, offset, reconsumeTimes, OptionalLong.of(delayMillis)));
+        SendBack.newBuilder()
+            .setConsumerGroup(consumerGroup)
+            .setTopic(topic)
+            .setQueue(queue)
+            .setOffset(offset)
+            .setReconsumeTimes(reconsumeTimes)
+            .setDelayMillis(delayMillis)
+            .build());
   }
 
   public CompletableFuture<Void> deadLetter(
       String consumerGroup, String topic, int queue, long offset, int reconsumeTimes) {
     return sendBack(
-        new Command.SendBack(
-            consumerGroup, topic, queue, offset, reconsumeTimes, OptionalLong.empty()));
+        SendBack.newBuilder()
+            .setConsumerGroup(consumerGroup)
+            .setTopic(topic)
+            .setQueue(queue)
+            .setOffset(offset)
+            .setReconsumeTimes(reconsumeTimes)
+            .build());
   }
 
-  private CompletableFuture<Void> sendBack(Command.SendBack command) {
+  private CompletableFuture<Void> sendBack(SendBack command) {
     return callAtQueue(
-            command.topic(),
-            command.queue(),
+            command.getTopic(),
+            command.getQueue(),
             OffsetsGrpc.getReturnMessageMethod(),
-            OffsetCodec.encode(command),
+            command,
             OffsetsAtLeader::sendBack)
         .thenAccept(changed -> {});
   }
 
-  /** See {@link Command.MarkRetries}. Without offsets it makes no call. */
+  /** See {@link MarkRetries}. Without offsets it makes no call. */
   public CompletableFuture<Void> markRetries(
       String consumerGroup, int queue, List<Long> offsets, boolean consumed) {
     if (offsets.isEmpty()) {
@@ -291,32 +313,33 @@ public record OffsetCalls(BrokerGroups groups) {
                 call(
                     group,
                     OffsetsGrpc.getMarkMethod(),
-                    OffsetCodec.encode(new Command.MarkRetries(consumerGroup, some, consumed)),
+                    MarkRetries.newBuilder()
+                        .setConsumerGroup(consumerGroup)
+                        .addAllOffsets(some)
+                        .setConsumed(consumed)
+                        .build(),
                     OffsetsAtLeader::mark))
         .thenAccept(all -> {});
   }
 
-  /** See {@link Command.SetMemberFilters}. Returns the filters that the broker group then has. */
+  /** See {@link SetMemberFilters}. Returns the filters that the broker group then has. */
   public CompletableFuture<List<FilterText>> setFilters(
-      String brokerGroup, Command.SetMemberFilters command) {
+      String brokerGroup, SetMemberFilters command) {
     return call(
-            brokerGroup,
-            OffsetsGrpc.getSetFiltersMethod(),
-            OffsetCodec.encode(command),
-            OffsetsAtLeader::setFilters)
+            brokerGroup, OffsetsGrpc.getSetFiltersMethod(), command, OffsetsAtLeader::setFilters)
         .thenApply(FilterLists::decode);
   }
 
-  /** See {@link Command.HandOver}. Without offsets it makes no call. */
-  public CompletableFuture<Void> handOver(String topic, Command.HandOver command) {
+  /** See {@link HandOver}. Without offsets it makes no call. */
+  public CompletableFuture<Void> handOver(String topic, HandOver command) {
     var parts = new ArrayList<CompletableFuture<?>>();
-    for (List<Long> some : Lists.partition(command.offsets(), Command.HandOver.MAX_OFFSETS)) {
+    for (List<Long> some : Lists.partition(command.getOffsetsList(), Limits.MAX_HANDED_OVER)) {
       parts.add(
           callAtQueue(
               topic,
-              command.queue(),
+              command.getQueue(),
               OffsetsGrpc.getHandOverMessagesMethod(),
-              OffsetCodec.encode(command).toBuilder().clearOffsets().addAllOffsets(some).build(),
+              command.toBuilder().clearOffsets().addAllOffsets(some).build(),
               OffsetsAtLeader::handOver));
     }
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new));
@@ -336,19 +359,22 @@ public record OffsetCalls(BrokerGroups groups) {
     return call(
             groups.first(),
             OffsetsGrpc.getOpenMethod(),
-            OffsetCodec.encode(new Command.OpenGroupTopic(consumerGroup, deadLetters)),
+            OpenGroupTopic.newBuilder()
+                .setConsumerGroup(consumerGroup)
+                .setDeadLetters(deadLetters)
+                .build(),
             OffsetsAtLeader::open)
         .thenAccept(changed -> {});
   }
 
   /** Makes an unused consumer group one of kind offset in the first broker group. */
   CompletableFuture<OffsetsChanged> takeKind(String consumerGroup) {
-    var noOffsets = new Command.SetOffsets(consumerGroup, Names.RETRIES + consumerGroup, List.of());
-    return call(
-        groups.first(),
-        OffsetsGrpc.getCommitMethod(),
-        OffsetCodec.encode(noOffsets),
-        OffsetsAtLeader::commit);
+    var noOffsets =
+        SetOffsets.newBuilder()
+            .setConsumerGroup(consumerGroup)
+            .setTopic(Names.RETRIES + consumerGroup)
+            .build();
+    return call(groups.first(), OffsetsGrpc.getCommitMethod(), noOffsets, OffsetsAtLeader::commit);
   }
 
   /** Makes one call for each broker group and each {@link Limits#MAX_LOCKED_QUEUES} items. */
@@ -417,5 +443,16 @@ public record OffsetCalls(BrokerGroups groups) {
 
   private static <R> CompletableFuture<R> failed(Code code, String message) {
     return CompletableFuture.failedFuture(StatusDetails.toException(code, message));
+  }
+
+  private static LockChange locks(
+      String consumerGroup, String topic, LockOwner owner, List<Integer> queues) {
+    return LockChange.newBuilder()
+        .setConsumerGroup(consumerGroup)
+        .setTopic(topic)
+        .setClientId(owner.clientId())
+        .setAddress(owner.address())
+        .addAllQueues(queues)
+        .build();
   }
 }

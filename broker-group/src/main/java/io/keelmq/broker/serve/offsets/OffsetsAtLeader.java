@@ -10,12 +10,13 @@ import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.codec.OffsetCodec;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.FilterText;
+import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
@@ -28,13 +29,15 @@ import io.keelmq.v1.OffsetsChanged;
 import io.keelmq.v1.StoredFilters;
 import io.keelmq.v1.TopicType;
 import io.keelmq.v1.log.HandOver;
+import io.keelmq.v1.log.LockChange;
+import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.MarkRetries;
 import io.keelmq.v1.log.NotePull;
 import io.keelmq.v1.log.OpenGroupTopic;
-import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
 import io.keelmq.v1.log.SetMemberFilters;
 import io.keelmq.v1.log.SetOffsets;
+import io.keelmq.v1.log.StartOffsets;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -76,9 +79,13 @@ record OffsetsAtLeader(ServerContext context) {
   private AtLeader<GetPositionResponse> start(
       GetPositionRequest request, Answer<GetPositionResponse> answer) {
     var start =
-        new Command.StartOffsets(
-            request.getConsumerGroup(), request.getTopic(), request.getQueue());
-    return asOffsetGroup(start.consumerGroup(), start.topic(), propose(start, reply -> answer));
+        Commands.of(
+            StartOffsets.newBuilder()
+                .setConsumerGroup(request.getConsumerGroup())
+                .setTopic(request.getTopic())
+                .setQueue(request.getQueue()));
+    return asOffsetGroup(
+        request.getConsumerGroup(), request.getTopic(), propose(start, reply -> answer));
   }
 
   private static boolean isImported(StateView state, GetPositionRequest request) {
@@ -169,23 +176,27 @@ record OffsetsAtLeader(ServerContext context) {
   }
 
   AtLeader<OffsetsChanged> commit(SetOffsets request) {
-    Command.SetOffsets command = OffsetCodec.decode(request);
-    return asOffsetGroup(request.getConsumerGroup(), request.getTopic(), change(command));
+    return asOffsetGroup(
+        request.getConsumerGroup(), request.getTopic(), change(Commands.of(request)));
   }
 
   AtLeader<OffsetsChanged> note(NotePull request) {
     return asOffsetGroup(
-        request.getConsumerGroup(), request.getTopic(), change(OffsetCodec.decode(request)));
+        request.getConsumerGroup(), request.getTopic(), change(Commands.of(request)));
   }
 
-  AtLeader<LockedQueues> lock(QueueLocks request) {
-    Command.LockQueues wanted = OffsetCodec.lock(request);
+  AtLeader<LockedQueues> lock(LockChange request) {
     AtLeader<LockedQueues> inOrder =
         done -> {
-          String refusal = state().refusesNewLock(wanted).map(Reply.Rejected::message).orElse("");
+          String refusal = state().refusesNewLock(request).map(Reply.Rejected::message).orElse("");
           new LockOrder(context)
               .allowed(
-                  wanted, allowed -> propose(allowed, reply -> locked(reply, refusal)).run(done));
+                  request,
+                  allowed ->
+                      propose(
+                              LogCommand.newBuilder().setLockQueues(allowed).build(),
+                              reply -> locked(reply, refusal))
+                          .run(done));
         };
     // An outdated state could miss that a queue replaced another one.
     return asOffsetGroup(
@@ -199,15 +210,16 @@ record OffsetsAtLeader(ServerContext context) {
         : new Answer.Refused<>(ReplyMapper.unexpected(reply));
   }
 
-  AtLeader<OffsetsChanged> unlock(QueueLocks request) {
-    Command.UnlockQueues command = OffsetCodec.unlock(request);
+  AtLeader<OffsetsChanged> unlock(LockChange request) {
+    LockOwner owner = LockOwner.of(request);
     return context.atReadPoint(
         done -> {
-          if (command.queues().stream()
+          if (request.getQueuesList().stream()
               .flatMap(
-                  queue -> state().lock(command.consumerGroup(), command.topic(), queue).stream())
-              .anyMatch(lock -> lock.owner().equals(command.owner()))) {
-            change(command).run(done);
+                  queue ->
+                      state().lock(request.getConsumerGroup(), request.getTopic(), queue).stream())
+              .anyMatch(lock -> lock.owner().equals(owner))) {
+            change(LogCommand.newBuilder().setUnlockQueues(request).build()).run(done);
           } else {
             done.accept(new Answer.Final<>(CHANGED));
           }
@@ -216,7 +228,7 @@ record OffsetsAtLeader(ServerContext context) {
 
   AtLeader<OffsetsChanged> sendBack(SendBack request) {
     String group = request.getConsumerGroup();
-    AtLeader<OffsetsChanged> change = change(OffsetCodec.decode(request));
+    AtLeader<OffsetsChanged> change = change(Commands.of(request));
     return asOffsetGroup(
         group, request.getTopic(), request.hasDelayMillis() ? ifNameIsFree(group, change) : change);
   }
@@ -226,13 +238,12 @@ record OffsetsAtLeader(ServerContext context) {
         RequestChecks.consumerGroup(request.getConsumerGroup())
             .ifPresentOrElse(
                 why -> done.accept(new Answer.Refused<>(why)),
-                () -> change(OffsetCodec.decode(request)).run(done));
+                () -> change(Commands.of(request)).run(done));
   }
 
   AtLeader<StoredFilters> setFilters(SetMemberFilters request) {
-    Command.SetMemberFilters command;
     try {
-      command = OffsetCodec.decode(request);
+      FilterText.allOf(request.getFiltersList());
     } catch (IllegalArgumentException unknownKind) {
       return done -> done.accept(new Answer.Refused<>(RpcError.invalid(unknownKind.getMessage())));
     }
@@ -240,21 +251,23 @@ record OffsetsAtLeader(ServerContext context) {
         done -> {
           long groupId =
               state()
-                  .consumerGroup(command.consumerGroup())
+                  .consumerGroup(request.getConsumerGroup())
                   .map(StateRecords.ConsumerGroup::id)
                   .orElse(0L);
-          long topicId = state().topic(command.topic()).map(Topic::id).orElse(0L);
+          long topicId = state().topic(request.getTopic()).map(Topic::id).orElse(0L);
           done.accept(
               new Answer.Final<>(FilterLists.encode(state().memberFilters(topicId, groupId))));
         };
     return context.atReadPoint(
         done -> {
           if (!state().features().allows(Feature.HAND_OVERS)
-              || !state().isChangedBy(command, context.replica().logTimeMillis())) {
+              || !state().isChangedBy(request, context.replica().logTimeMillis())) {
             stored.run(done);
             return;
           }
-          propose(command, reply -> new Answer.Final<>(StoredFilters.getDefaultInstance()))
+          propose(
+                  Commands.of(request),
+                  reply -> new Answer.Final<>(StoredFilters.getDefaultInstance()))
               .run(
                   answer -> {
                     if (answer instanceof Answer.Final) {
@@ -267,7 +280,7 @@ record OffsetsAtLeader(ServerContext context) {
   }
 
   AtLeader<OffsetsChanged> handOver(HandOver request) {
-    AtLeader<OffsetsChanged> change = change(OffsetCodec.decode(request));
+    AtLeader<OffsetsChanged> change = change(Commands.of(request));
     return request.getObstacle().isEmpty()
         ? ifNameIsFree(request.getConsumerGroup(), change)
         : change;
@@ -275,7 +288,7 @@ record OffsetsAtLeader(ServerContext context) {
 
   AtLeader<OffsetsChanged> open(OpenGroupTopic request) {
     String group = request.getConsumerGroup();
-    AtLeader<OffsetsChanged> change = change(OffsetCodec.decode(request));
+    AtLeader<OffsetsChanged> change = change(Commands.of(request));
     return asOffsetGroup(
         group,
         Names.RETRIES + group,
@@ -367,11 +380,11 @@ record OffsetsAtLeader(ServerContext context) {
     };
   }
 
-  private AtLeader<OffsetsChanged> change(Command command) {
+  private AtLeader<OffsetsChanged> change(LogCommand command) {
     return propose(command, reply -> new Answer.Final<>(CHANGED));
   }
 
-  private <R> AtLeader<R> propose(Command command, Function<Reply, Answer<R>> answer) {
+  private <R> AtLeader<R> propose(LogCommand command, Function<Reply, Answer<R>> answer) {
     return done ->
         context
             .replica()

@@ -12,10 +12,10 @@ import io.keelmq.v1.OffsetsChanged;
 import io.keelmq.v1.OffsetsGrpc;
 import io.keelmq.v1.StoredFilters;
 import io.keelmq.v1.log.HandOver;
+import io.keelmq.v1.log.LockChange;
 import io.keelmq.v1.log.MarkRetries;
 import io.keelmq.v1.log.NotePull;
 import io.keelmq.v1.log.OpenGroupTopic;
-import io.keelmq.v1.log.QueueLocks;
 import io.keelmq.v1.log.SendBack;
 import io.keelmq.v1.log.SetMemberFilters;
 import io.keelmq.v1.log.SetOffsets;
@@ -48,12 +48,12 @@ public final class OffsetsService extends OffsetsGrpc.OffsetsImplBase {
   }
 
   @Override
-  public void lock(QueueLocks request, StreamObserver<LockedQueues> caller) {
+  public void lock(LockChange request, StreamObserver<LockedQueues> caller) {
     serve(OffsetsGrpc.getLockMethod(), request, leader.lock(request), caller);
   }
 
   @Override
-  public void unlock(QueueLocks request, StreamObserver<OffsetsChanged> caller) {
+  public void unlock(LockChange request, StreamObserver<OffsetsChanged> caller) {
     serve(OffsetsGrpc.getUnlockMethod(), request, leader.unlock(request), caller);
   }
 

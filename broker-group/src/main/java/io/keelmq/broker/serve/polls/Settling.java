@@ -5,13 +5,14 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -39,7 +40,7 @@ public record Settling<R>(
     SharedAcks acks,
     List<Target> targets,
     List<Optional<ReceiptHandle>> handles,
-    Command.SettlementKind kind,
+    SettleLeases.Kind kind,
     long millis,
     boolean lenient,
     Function<List<Settling.Result>, R> answer)
@@ -190,26 +191,28 @@ public record Settling<R>(
 
   private void propose(Queue queue, List<Part> parts, Gathering gathering) {
     Part first = parts.get(0);
-    if (kind == Command.SettlementKind.ACK
+    if (kind == SettleLeases.Kind.ACK
         && parts.size() == 1
         && acks.offer(first.target(), first.handle(), found -> gathering.addShared(first, found))) {
       return;
     }
-    var settlements = new ArrayList<Command.Settlement>(parts.size());
+    var settlements = new ArrayList<SettleLeases.Settlement>(parts.size());
     for (Part part : parts) {
       settlements.add(
-          new Command.Settlement(
-              kind, part.handle().lease().id(), OffsetSet.of(part.handle().offset()), millis));
+          Commands.settlement(
+                  kind, part.handle().lease().id(), OffsetSet.of(part.handle().offset()), millis)
+              .build());
     }
     context
         .replica()
         .propose(
-            new Command.SettleLeases(
-                queue.target().group(),
-                queue.target().topic(),
-                queue.queue(),
-                queue.generation(),
-                settlements),
+            Commands.of(
+                SettleLeases.newBuilder()
+                    .setConsumerGroup(queue.target().group())
+                    .setTopic(queue.target().topic())
+                    .setQueue(queue.queue())
+                    .setGeneration(queue.generation())
+                    .addAllSettlements(settlements)),
             outcome ->
                 gathering.add(
                     parts,
@@ -256,6 +259,8 @@ public record Settling<R>(
       case ACK, EXTEND -> true;
       case NACK -> !lenient;
       case RELEASE, DISOWN, SUSPEND, DEAD_LETTER, ABANDON, CRASH -> false;
+      case KIND_UNSPECIFIED, UNRECOGNIZED ->
+          throw new IllegalStateException("a settlement without a kind");
     };
   }
 

@@ -6,9 +6,10 @@ import io.keelmq.broker.serve.consume.LeaseKey;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -85,16 +86,17 @@ public final class SharedAcks {
     Arrays.sort(sorted);
     OffsetSet offsets = OffsetSet.of(sorted);
     var settlement =
-        new Command.Settlement(Command.SettlementKind.ACK, lease.key().id(), offsets, 0);
+        Commands.settlement(SettleLeases.Kind.ACK, lease.key().id(), offsets, 0).build();
     context
         .replica()
         .propose(
-            new Command.SettleLeases(
-                lease.names().group(),
-                lease.names().topic(),
-                lease.key().queue(),
-                lease.key().generation(),
-                List.of(settlement)),
+            Commands.of(
+                SettleLeases.newBuilder()
+                    .setConsumerGroup(lease.names().group())
+                    .setTopic(lease.names().topic())
+                    .setQueue(lease.key().queue())
+                    .setGeneration(lease.key().generation())
+                    .addSettlements(settlement)),
             outcome -> ended(lease, acks, offsets, outcome));
   }
 

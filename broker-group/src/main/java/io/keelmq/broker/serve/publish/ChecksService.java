@@ -3,13 +3,13 @@ package io.keelmq.broker.serve.publish;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command.HeardCheck;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.v1.ChecksGrpc;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ReportHeardRequest;
 import io.keelmq.v1.ReportHeardResponse;
+import io.keelmq.v1.log.HeardCheck;
 import java.util.ArrayList;
 
 /**
@@ -44,7 +44,13 @@ public final class ChecksService extends ChecksGrpc.ChecksImplBase {
     for (ReportHeardRequest.HeardCheck reported : request.getChecksList()) {
       HeldId.parse(reported.getHeldId())
           .ifPresent(
-              held -> checks.add(new HeardCheck(reported.getTopicId(), held, reported.getCheck())));
+              held ->
+                  checks.add(
+                      HeardCheck.newBuilder()
+                          .setTopicId(reported.getTopicId())
+                          .setHeld(held.toProto())
+                          .setCheck(reported.getCheck())
+                          .build()));
     }
     if (!checks.isEmpty()) {
       heard.propose(checks);

@@ -5,9 +5,12 @@ import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.QuietSenders;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.Traffic;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.v1.TopicType;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.RunHeader;
+import io.keelmq.v1.log.SendMessages;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -28,7 +31,7 @@ final class CountedSend {
 
   static void propose(
       ServerContext context,
-      Command.SendMessages send,
+      SendMessages send,
       List<ByteBuffer> records,
       Consumer<ProposalOutcome> done) {
     long began = context.now();
@@ -37,7 +40,7 @@ final class CountedSend {
         .propose(
             new Proposal(
                 Optional.empty(),
-                send,
+                LogCommand.newBuilder().setSendMessages(send).build(),
                 records,
                 outcome -> {
                   try {
@@ -49,17 +52,23 @@ final class CountedSend {
   }
 
   private static void count(
-      ServerContext context, Command.SendMessages send, ProposalOutcome outcome, long nanos) {
+      ServerContext context, SendMessages send, ProposalOutcome outcome, long nanos) {
     if (outcome instanceof ProposalOutcome.Applied applied
         && applied.reply() instanceof Reply.Stored stored
         && !stored.duplicate()) {
-      for (Command.Run run : send.runs()) {
+      for (RunHeader run : send.getRunsList()) {
         context
             .port()
             .traffic()
             .stored(
-                new Traffic.Key(run.topic(), type(context, run)), run.count(), run.bytes(), nanos);
-        context.port().recentTraffic().stored(run.topic(), run.count(), run.bytes(), nanos);
+                new Traffic.Key(run.getTopic(), type(context, run)),
+                run.getCount(),
+                Run.bytes(run),
+                nanos);
+        context
+            .port()
+            .recentTraffic()
+            .stored(run.getTopic(), run.getCount(), Run.bytes(run), nanos);
       }
       if (nanos > SLOW_NANOS) {
         context.port().incidents().overloaded();
@@ -71,19 +80,19 @@ final class CountedSend {
   }
 
   /** As in RocketMQ's label {@code message_type}. */
-  private static String type(ServerContext context, Command.Run run) {
-    if (run.placing().half()) {
+  private static String type(ServerContext context, RunHeader run) {
+    if (run.getHalf()) {
       return "transaction";
     }
-    if (run.placing().deliverAtMillis() != 0) {
+    if (run.getDeliverAtMillis() != 0) {
       return "delay";
     }
-    if (!run.liteNames().isEmpty()) {
+    if (run.getLiteNamesCount() > 0) {
       return "lite";
     }
     return context
             .groups()
-            .topic(run.topic())
+            .topic(run.getTopic())
             .filter(topic -> topic.type() == TopicType.FIFO)
             .isPresent()
         ? "fifo"

@@ -3,11 +3,12 @@ package io.keelmq.broker.serve.publish;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.HeardCheck;
+import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.v1.ChecksGrpc;
 import io.keelmq.v1.ReportHeardRequest;
+import io.keelmq.v1.log.HeardCheck;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
@@ -109,7 +110,7 @@ public final class HeardChecks {
     context
         .replica()
         .propose(
-            new Command.HeardChecks(news),
+            Commands.of(io.keelmq.v1.log.HeardChecks.newBuilder().addAllChecks(news)),
             outcome -> LOG.debug("recorded {} delivered checks: {}", news.size(), outcome));
   }
 
@@ -118,9 +119,9 @@ public final class HeardChecks {
     for (HeardCheck check : checks) {
       request.addChecks(
           ReportHeardRequest.HeardCheck.newBuilder()
-              .setTopicId(check.topicId())
-              .setHeldId(check.held().toString())
-              .setCheck(check.check()));
+              .setTopicId(check.getTopicId())
+              .setHeldId(HeldId.of(check.getHeld()).toString())
+              .setCheck(check.getCheck()));
     }
     context
         .groups()

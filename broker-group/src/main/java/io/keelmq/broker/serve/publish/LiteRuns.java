@@ -3,9 +3,9 @@ package io.keelmq.broker.serve.publish;
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.TopicType;
+import io.keelmq.v1.log.RunHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.stream.Stream;
@@ -18,9 +18,9 @@ final class LiteRuns {
 
   private LiteRuns() {}
 
-  static Command.Run named(ServerContext context, Command.Run run, SendRun send) {
+  static RunHeader.Builder named(ServerContext context, RunHeader.Builder run, SendRun send) {
     return needsNames(context, run)
-        ? run.withLiteNames(
+        ? run.addAllLiteNames(
             Stream.concat(Stream.of(send.request().getMessage()), send.rest().stream())
                 .map(Message::getMessageGroup)
                 .toList())
@@ -30,24 +30,24 @@ final class LiteRuns {
   /**
    * @param records those of the run, which were checked
    */
-  static Command.Run named(ServerContext context, Command.Run run, ByteString records) {
+  static RunHeader.Builder named(ServerContext context, RunHeader.Builder run, ByteString records) {
     if (!needsNames(context, run)) {
       return run;
     }
     ByteBuffer bytes = records.asReadOnlyByteBuffer().slice();
     var head = new RecordHead();
-    var names = new ArrayList<String>(run.count());
+    var names = new ArrayList<String>(run.getCount());
     for (int at = 0; at < bytes.limit(); ) {
       at = head.read(bytes, at, bytes.limit());
       names.add(head.messageGroup());
     }
-    return run.withLiteNames(names);
+    return run.addAllLiteNames(names);
   }
 
-  private static boolean needsNames(ServerContext context, Command.Run run) {
+  private static boolean needsNames(ServerContext context, RunHeader.Builder run) {
     return context
         .groups()
-        .topic(run.topic())
+        .topic(run.getTopic())
         .filter(topic -> topic.type() == TopicType.LITE)
         .isPresent();
   }

@@ -5,16 +5,17 @@ import io.keelmq.broker.serve.rpc.QuietSenders;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.v1.Batch;
 import io.keelmq.v1.BatchReceipt;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.OpenProducer;
 import io.keelmq.v1.Run;
+import io.keelmq.v1.log.ProducerSequence;
+import io.keelmq.v1.log.RunHeader;
+import io.keelmq.v1.log.SendMessages;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.function.Consumer;
 
 /** Proposes a producer's batches to this replica's log. Immutable. */
@@ -39,25 +40,26 @@ final class LocalTarget implements PublishTarget {
 
   static void propose(
       ServerContext leader, OpenProducer producer, Batch batch, Consumer<ProposalOutcome> done) {
-    var runs = new ArrayList<Command.Run>(batch.getRunsCount());
+    var runs = new ArrayList<RunHeader>(batch.getRunsCount());
     var records = new ArrayList<ByteBuffer>(batch.getRunsCount());
     for (Run run : batch.getRunsList()) {
       var plain =
-          new Command.Run(
-              run.getTopic(),
-              run.getQueue(),
-              run.getCount(),
-              0,
-              run.getRecords().size(),
-              List.of(),
-              Placings.of(leader, run));
-      runs.add(LiteRuns.named(leader, plain, run.getRecords()));
+          Placings.of(leader, run)
+              .newRun()
+              .setTopic(run.getTopic())
+              .setQueue(run.getQueue())
+              .setCount(run.getCount())
+              .setRecordBytes(run.getRecords().size());
+      runs.add(LiteRuns.named(leader, plain, run.getRecords()).build());
       records.add(run.getRecords().asReadOnlyByteBuffer());
     }
     var sequence =
-        new Command.ProducerSequence(
-            producer.getProducerId(), producer.getEpoch(), batch.getSequence());
-    CountedSend.propose(leader, new Command.SendMessages(sequence, runs), records, done);
+        ProducerSequence.newBuilder()
+            .setProducerId(producer.getProducerId())
+            .setEpoch(producer.getEpoch())
+            .setSequence(batch.getSequence());
+    var send = SendMessages.newBuilder().setProducer(sequence).addAllRuns(runs);
+    CountedSend.propose(leader, send.build(), records, done);
   }
 
   private void report(PendingBatch batch, int copy, ProposalOutcome outcome) {

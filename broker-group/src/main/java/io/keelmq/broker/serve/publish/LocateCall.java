@@ -4,7 +4,7 @@ import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.codec.DeduplicationCodec;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.BatchSendsGrpc;
@@ -26,8 +26,7 @@ record LocateCall(ServerContext group, LocateSend request)
     group
         .replica()
         .propose(
-            DeduplicationCodec.decode(request),
-            outcome -> done.accept(LeaderCall.answer(outcome, this::answer)));
+            Commands.of(request), outcome -> done.accept(LeaderCall.answer(outcome, this::answer)));
   }
 
   private LeaderCall.Answer<SendResponse> answer(Reply reply) {

@@ -3,7 +3,7 @@ package io.keelmq.broker.serve.publish;
 import io.keelmq.broker.serve.rpc.CheckOptions;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.CheckSchedule;
-import io.keelmq.broker.state.model.Command.Placing;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.v1.Run;
 import io.keelmq.v1.SendRequest;
 

@@ -6,9 +6,9 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.common.StatusDetails;
@@ -16,6 +16,8 @@ import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendResponse;
+import io.keelmq.v1.log.RunHeader;
+import io.keelmq.v1.log.SendMessages;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -168,7 +170,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
       List<Optional<SendResponse>> copies,
       Consumer<LeaderCall.Answer<SendResponse>> done) {
     var records = new ArrayList<ByteBuffer>();
-    var runs = new ArrayList<Command.Run>();
+    var runs = new ArrayList<RunHeader>();
     var clients = new ArrayList<String>();
     for (int i = 0; i < sends.size(); i++) {
       SendRun send = sends.get(i);
@@ -186,13 +188,15 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
       done.accept(answer(copies.stream().map(Optional::orElseThrow).toList()));
       return;
     }
-    var ids =
-        new Command.ClientMessageIds(
-            clients.get(0), clients.subList(1, clients.size()), topicVersion);
-    CountedSend.ofSingleCall(context, runs.stream().mapToLong(Command.Run::bytes).sum());
+    var command = SendMessages.newBuilder().setClientId(clients.get(0)).addAllRuns(runs);
+    for (int i = 1; i < clients.size(); i++) {
+      command.addLaterClientIds(clients.get(i));
+    }
+    topicVersion.ifPresent(command::setTopicVersion);
+    CountedSend.ofSingleCall(context, runs.stream().mapToLong(run -> Run.bytes(run)).sum());
     CountedSend.propose(
         context,
-        new Command.SendMessages(ids, runs),
+        command.build(),
         records,
         outcome ->
             done.accept(
@@ -211,19 +215,20 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     return send.compressed().isEmpty() ? send.serialized() : send.smallestRecords();
   }
 
-  private Command.Run commandRun(SendRun run, List<byte[]> stored, int queue) {
+  private RunHeader commandRun(SendRun run, List<byte[]> stored, int queue) {
     SendRequest send = run.request();
     List<byte[]> messages = run.serialized();
-    var plain =
-        new Command.Run(
-            request.getTopic(),
-            send.hasQueue() ? send.getQueue() : queue,
-            messages.size(),
-            0,
-            bytesOf(messages),
-            List.of(send.getMessage().getMessageId()),
-            Placings.of(context, send));
-    return LiteRuns.named(context, plain.storedAs(bytesOf(stored)), run);
+    int storedBytes = bytesOf(stored);
+    var header =
+        Placings.of(context, send)
+            .newRun()
+            .setTopic(request.getTopic())
+            .setQueue(send.hasQueue() ? send.getQueue() : queue)
+            .setCount(messages.size())
+            .setRecordBytes(storedBytes)
+            .setSavedBytes(bytesOf(messages) - storedBytes)
+            .addMessageIds(send.getMessage().getMessageId());
+    return LiteRuns.named(context, header, run).build();
   }
 
   private static int bytesOf(List<byte[]> records) {
@@ -245,12 +250,12 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
   }
 
   private LeaderCall.Answer<SendResponse> answer(
-      Reply reply, List<Command.Run> runs, List<Optional<SendResponse>> copies) {
+      Reply reply, List<RunHeader> runs, List<Optional<SendResponse>> copies) {
     if (!(reply instanceof Reply.Stored stored) || stored.firstOffsets().size() != runs.size()) {
       return new LeaderCall.Answer.Refused<>(ReplyMapper.unexpected(reply));
     }
     if (!stored.duplicate()) {
-      runs.forEach(run -> context.stats().sends.add(run.count()));
+      runs.forEach(run -> context.stats().sends.add(run.getCount()));
     }
     var receipts = new Receipts(context, request.getTopic(), stored);
     var responses = new ArrayList<SendResponse>(copies.size());

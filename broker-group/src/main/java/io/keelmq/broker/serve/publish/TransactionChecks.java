@@ -6,12 +6,12 @@ import io.keelmq.broker.Replica;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.StoredRecord;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.TransactionCheck;
+import io.keelmq.v1.log.HeardCheck;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
@@ -75,7 +75,7 @@ public final class TransactionChecks {
   private final Executor readers;
   private final IntSupplier place;
   private final ObjLongConsumer<Runnable> later;
-  private final Consumer<Command.HeardCheck> onHeard;
+  private final Consumer<HeardCheck> onHeard;
   private final ApiStats stats;
   private final Function<HeldId, String> names;
   private final Map<String, List<Asked>> producers = new ConcurrentHashMap<>();
@@ -94,7 +94,7 @@ public final class TransactionChecks {
       Executor readers,
       IntSupplier place,
       ObjLongConsumer<Runnable> later,
-      Consumer<Command.HeardCheck> onHeard,
+      Consumer<HeardCheck> onHeard,
       ApiStats stats,
       Function<HeldId, String> names) {
     this.names = names;
@@ -208,7 +208,12 @@ public final class TransactionChecks {
           all,
           () -> {
             stats.checksAsked.increment();
-            onHeard.accept(new Command.HeardCheck(check.topicId(), check.held(), check.check()));
+            onHeard.accept(
+                HeardCheck.newBuilder()
+                    .setTopicId(check.topicId())
+                    .setHeld(check.held().toProto())
+                    .setCheck(check.check())
+                    .build());
           });
     } catch (RuntimeException e) {
       stats.checksDropped.increment();

@@ -2,8 +2,8 @@ package io.keelmq.broker.serve.read;
 
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.FilterText;
+import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.FetchRequest;
@@ -192,7 +192,7 @@ final class QueueScan {
         count = 0;
         if (!otherFilters.isEmpty() && otherFilters.stream().anyMatch(head::isTakenBy)) {
           wantedByOthers.add(nextOffset);
-          full = wantedByOthers.size() == Command.HandOver.MAX_OFFSETS;
+          full = wantedByOthers.size() == Limits.MAX_HANDED_OVER;
         }
       } else if (messages > 0 && bytes + next - to > maxBytes) {
         full = true;

@@ -12,7 +12,6 @@ import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.serve.rpc.ForwardedMethod;
 import io.keelmq.broker.serve.rpc.LeaderCall;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.Caller;
@@ -30,6 +29,7 @@ import io.keelmq.rocketmq.v2.ForwardMessageToDeadLetterQueueResponse;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -160,7 +160,7 @@ final class SettleHandler {
         request.getGroup(),
         request.getTopic(),
         handles,
-        release ? Command.SettlementKind.RELEASE : Command.SettlementKind.ACK,
+        release ? SettleLeases.Kind.RELEASE : SettleLeases.Kind.ACK,
         0,
         false);
   }
@@ -226,7 +226,7 @@ final class SettleHandler {
             request.getGroup(),
             request.getTopic(),
             List.of(handle),
-            nack ? Command.SettlementKind.NACK : Command.SettlementKind.EXTEND,
+            nack ? SettleLeases.Kind.NACK : SettleLeases.Kind.EXTEND,
             millis,
             request.getSuspend()),
         results -> changed(request, results.get(0)),
@@ -281,7 +281,7 @@ final class SettleHandler {
             request.getGroup(),
             request.getTopic(),
             List.of(handle),
-            Command.SettlementKind.DEAD_LETTER,
+            SettleLeases.Kind.DEAD_LETTER,
             0,
             false),
         results -> response.apply(status(results.get(0))),
@@ -306,12 +306,12 @@ final class SettleHandler {
       Resource group,
       Resource topic,
       List<Optional<ReceiptHandle>> handles,
-      Command.SettlementKind kind,
+      SettleLeases.Kind kind,
       long millis,
       boolean suspends) {
 
-    Command.SettlementKind effectiveKind() {
-      return suspends ? Command.SettlementKind.SUSPEND : kind;
+    SettleLeases.Kind effectiveKind() {
+      return suspends ? SettleLeases.Kind.SUSPEND : kind;
     }
   }
 
@@ -327,7 +327,7 @@ final class SettleHandler {
     boolean waitedBefore = ForwardHeaders.hasWaited(from);
     BooleanSupplier waited =
         () -> waitedBefore || ForwardHeaders.hasWaited(arrivedNanos, served.context()::now);
-    boolean release = wanted.kind() == Command.SettlementKind.RELEASE;
+    boolean release = wanted.kind() == SettleLeases.Kind.RELEASE;
     LeaderCall.startFrequent(
         served.context(),
         served.context().newWaitBudget(Context.current()),

@@ -2,10 +2,11 @@ package io.keelmq.broker.serve.rpc;
 
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Feature;
-import io.keelmq.broker.state.model.Guard;
 import io.keelmq.v1.Baseline;
+import io.keelmq.v1.log.Guarded;
+import io.keelmq.v1.log.LogCommand;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -15,7 +16,9 @@ import java.util.function.Function;
  */
 public final class BaselineCheck {
   private final ServerContext context;
-  private final Optional<Guard> guard;
+
+  /** Without a change. */
+  private final Optional<Guarded> guard;
 
   /**
    * @param topic empty if the request concerns none, and likewise {@code consumerGroup}
@@ -27,7 +30,11 @@ public final class BaselineCheck {
         baseline.getNextIdsCount() == 0
             ? Optional.empty()
             : Optional.of(
-                new Guard(baseline.getNextIdsOrDefault(context.group(), 0), topic, consumerGroup));
+                Guarded.newBuilder()
+                    .setNextId(baseline.getNextIdsOrDefault(context.group(), 0))
+                    .setTopic(topic)
+                    .setConsumerGroup(consumerGroup)
+                    .build());
   }
 
   /** By the rows that this replica has applied. A caller reads its own rows before this check. */
@@ -36,8 +43,10 @@ public final class BaselineCheck {
   }
 
   /** Lets the state machine repeat the check when it applies the command, if its level allows. */
-  public Command guarded(Command change) {
-    return isCheckedInLog() ? new Command.Guarded(guard.orElseThrow(), change) : change;
+  public LogCommand guarded(LogCommand change) {
+    return isCheckedInLog()
+        ? Commands.of(guard.orElseThrow().toBuilder().setChange(change))
+        : change;
   }
 
   /**
@@ -45,7 +54,7 @@ public final class BaselineCheck {
    *
    * @param proposal gets the command for the log
    */
-  public <R> AtLeader<R> propose(Command change, Function<Command, AtLeader<R>> proposal) {
+  public <R> AtLeader<R> propose(LogCommand change, Function<LogCommand, AtLeader<R>> proposal) {
     if (guard.isEmpty() || isCheckedInLog()) {
       return proposal.apply(guarded(change));
     }

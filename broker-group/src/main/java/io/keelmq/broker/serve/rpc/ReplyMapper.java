@@ -1,16 +1,18 @@
 package io.keelmq.broker.serve.rpc;
 
 import io.keelmq.broker.ProposalOutcome;
-import io.keelmq.broker.state.codec.CatalogueCodec;
-import io.keelmq.broker.state.codec.DeduplicationCodec;
-import io.keelmq.broker.state.codec.LiteCodec;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Growth;
+import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Timeline;
+import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
@@ -20,6 +22,7 @@ import io.keelmq.v1.MissedMessages;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicRoute;
 import io.keelmq.v1.TopicType;
+import io.keelmq.v1.log.PutTopic;
 import java.util.Optional;
 
 /** Converts replies of the state machine to {@code keelmq.v1}. */
@@ -116,10 +119,10 @@ public final class ReplyMapper {
             .setRetentionMillis(topic.retentionMillis())
             .setRetentionBytes(topic.retentionBytes())
             .setLiteExpiryMillis(topic.liteExpiryMillis())
-            .addAllGrowths(DeduplicationCodec.encode(topic.growths()))
+            .addAllGrowths(topic.growths().stream().map(Growth::toProto).toList())
             .setBrokerChoosesQueue(topic.brokerChoosesQueue())
             .setDeduplicationValue(topic.deduplication().code());
-    topic.spread().map(CatalogueCodec::spread).ifPresent(mapped::setSpread);
+    topic.spread().map(Spread::toProto).ifPresent(mapped::setSpread);
     return mapped.build();
   }
 
@@ -132,7 +135,7 @@ public final class ReplyMapper {
             .setQueues(topic.queues())
             .setBrokerChoosesQueue(topic.brokerChoosesQueue())
             .setDeduplicationValue(topic.deduplication().code());
-    topic.spread().map(CatalogueCodec::spread).ifPresent(route::setSpread);
+    topic.spread().map(Spread::toProto).ifPresent(route::setSpread);
     return route.build();
   }
 
@@ -193,7 +196,7 @@ public final class ReplyMapper {
           .addAllRetryDelaysMillis(settings.retryDelaysMillis())
           .setFilterKeepMillis(settings.filterKeepMillis());
     }
-    settings.lite().map(LiteCodec::binding).ifPresent(group::setLite);
+    settings.lite().map(LiteBinding::toProto).ifPresent(group::setLite);
     return group.build();
   }
 
@@ -201,7 +204,7 @@ public final class ReplyMapper {
   public static ConsumerGroupSettings settings(ConsumerGroup group) {
     if (group.hasLite()) {
       return settings(group.toBuilder().clearLite().setKind(ConsumerGroupKind.LEASE).build())
-          .boundTo(LiteCodec.binding(group.getLite()));
+          .boundTo(LiteBinding.of(group.getLite()));
     }
     return group.getKind() == ConsumerGroupKind.LEASE
         ? new ConsumerGroupSettings(
@@ -231,5 +234,40 @@ public final class ReplyMapper {
         .setLastError(source.failure().error())
         .setReasonValue(source.failure().reason().code())
         .build();
+  }
+
+  /**
+   * The command for a request. The values that mean "unchanged" in the log are invalid in a
+   * request. They become other invalid values, so that the state machine rejects them.
+   */
+  public static PutTopic alteration(AlterTopicRequest request) {
+    var alter =
+        PutTopic.newBuilder()
+            .setTopic(request.getTopic())
+            .setAlter(true)
+            .setRetentionMillis(Commands.SAME_RETENTION);
+    if (request.hasQueues()) {
+      alter.setQueues(request.getQueues() == Commands.SAME_QUEUES ? -1 : request.getQueues());
+    }
+    if (request.hasRetentionMillis()) {
+      long millis = request.getRetentionMillis();
+      alter.setRetentionMillis(millis == Commands.SAME_RETENTION ? -2 : millis);
+    }
+    if (request.hasRetentionBytes()) {
+      alter.setRetentionBytes(request.getRetentionBytes());
+    }
+    if (request.hasBrokerChoosesQueue()) {
+      alter.setBrokerChoosesQueue(request.getBrokerChoosesQueue());
+    }
+    if (request.hasDeduplication()) {
+      alter.setDeduplicationValue(request.getDeduplicationValue());
+    }
+    if (request.hasType()) {
+      alter.setTypeValue(type(request.getType()).code());
+    }
+    if (request.hasLiteExpiryMillis()) {
+      alter.setLiteExpiryMillis(request.getLiteExpiryMillis());
+    }
+    return alter.build();
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Encodes commands as the bytes of a log entry, and decodes them. Stateless. The layout is
+ * Writes commands as the bytes of a log entry, and reads and checks them. Stateless. The layout is
  * described in {@code log_command.proto}, and that of compressed bodies in {@code
  * CompressedRecords}.
  */

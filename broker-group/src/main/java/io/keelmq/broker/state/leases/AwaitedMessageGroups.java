@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.leases;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -15,6 +14,7 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.AwaitMessageGroups;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -57,21 +57,23 @@ public final class AwaitedMessageGroups {
     return Optional.of(hashes);
   }
 
-  public Outcome apply(LogEntryInfo entry, Command.AwaitMessageGroups command) {
-    if (command.hashes().size() > Limits.MAX_AWAITED_MESSAGE_GROUPS
-        || command.hashes().contains(0L)) {
+  public Outcome apply(LogEntryInfo entry, AwaitMessageGroups command) {
+    if (command.getMessageGroupHashesCount() > Limits.MAX_AWAITED_MESSAGE_GROUPS
+        || command.getMessageGroupHashesList().contains(0L)) {
       return Outcome.rejected(
           Rejection.INVALID,
-          command.hashes().size()
+          command.getMessageGroupHashesCount()
               + " message groups: expected at most "
               + Limits.MAX_AWAITED_MESSAGE_GROUPS
               + ", none with hash 0");
     }
     LeaseStep step = leases.begin(entry);
-    step.open(command.at())
-        .filter(queue -> queue.isFifo() && queue.topic().has(command.at().queue()))
-        .filter(queue -> queue.generation() == command.generation())
-        .ifPresent(queue -> await(queue, new TreeSet<>(command.hashes())));
+    step.open(
+            new Subscription(
+                command.getTopicId(), command.getConsumerGroupId(), command.getQueue()))
+        .filter(queue -> queue.isFifo() && queue.topic().has(command.getQueue()))
+        .filter(queue -> queue.generation() == command.getGeneration())
+        .ifPresent(queue -> await(queue, new TreeSet<>(command.getMessageGroupHashesList())));
     return new Outcome(new Reply.Done(), step.end());
   }
 

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.leases;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -23,6 +22,9 @@ import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Topics;
 import io.keelmq.broker.state.topics.Trims;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.FinishDeadLetters;
+import io.keelmq.v1.log.Trim;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
@@ -58,19 +60,22 @@ public final class FinishedLetters {
         .between(Queues.find(tables, topic.id(), queue).firstOffset(), Long.MAX_VALUE);
   }
 
-  public Outcome apply(LogEntryInfo entry, Command.FinishDeadLetters command) {
-    String name = Names.DEAD_LETTERS + command.consumerGroup();
+  public Outcome apply(LogEntryInfo entry, FinishDeadLetters command) {
+    String name = Names.DEAD_LETTERS + command.getConsumerGroup();
     Optional<Topic> found = Topics.find(tables, name);
     if (found.isEmpty()) {
       return Topics.notFound(name);
     }
     Topic topic = found.get();
-    int queue = command.queue();
+    int queue = command.getQueue();
     if (!topic.has(queue)) {
       return ConsumerGroups.queueNotFound(topic, queue);
     }
-    long named = command.letters().stream().mapToLong(some -> some.offsets().size()).sum();
-    if (Math.max(named, command.letters().size()) > Limits.MAX_FINISHED_AT_ONCE) {
+    long named =
+        command.getLettersList().stream()
+            .mapToLong(some -> OffsetSet.sizeOf(some.getOffsets()))
+            .sum();
+    if (Math.max(named, command.getLettersCount()) > Limits.MAX_FINISHED_AT_ONCE) {
       return Outcome.rejected(
           Rejection.INVALID,
           named + " dead letters: expected at most " + Limits.MAX_FINISHED_AT_ONCE);
@@ -80,10 +85,10 @@ public final class FinishedLetters {
     OffsetSet before = find(tables, topic, queue);
     OffsetSet open = OffsetSet.EMPTY;
     Map<Long, Long> hashes = new HashMap<>();
-    for (Command.Candidates some : command.letters()) {
-      open =
-          open.plus(some.offsets().between(bounds.firstOffset(), bounds.endOffset()).minus(before));
-      some.offsets().forEach(offset -> hashes.put(offset, some.messageGroupHash()));
+    for (Candidates some : command.getLettersList()) {
+      OffsetSet offsets = OffsetSet.of(some.getOffsets());
+      open = open.plus(offsets.between(bounds.firstOffset(), bounds.endOffset()).minus(before));
+      offsets.forEach(offset -> hashes.put(offset, some.getMessageGroupHash()));
     }
     // The oldest letters can always be finished, which frees the ranges behind them.
     if (!open.isEmpty() && open.first() > bounds.firstOffset() && !fits(before, open)) {
@@ -93,10 +98,10 @@ public final class FinishedLetters {
     }
 
     var effects = new ArrayList<Effect>();
-    if (command.redeliver()) {
-      Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.consumerGroup());
+    if (command.getRedeliver()) {
+      Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.getConsumerGroup());
       if (group.isEmpty()) {
-        return ConsumerGroups.notFound(command.consumerGroup());
+        return ConsumerGroups.notFound(command.getConsumerGroup());
       }
       var letters = new ArrayList<Redeliveries.Letter>();
       open.forEach(
@@ -127,7 +132,12 @@ public final class FinishedLetters {
         && finished.first() == Queues.find(tables, topic.id(), queue).firstOffset()) {
       trims.trim(
           entry,
-          new Command.Trim(topic.id(), queue, finished.rangeEnd(0), new Command.ByPurge()),
+          Trim.newBuilder()
+              .setTopicId(topic.id())
+              .setQueue(queue)
+              .setToOffset(finished.rangeEnd(0))
+              .setPurge(true)
+              .build(),
           Limits.SWEEP_ROWS);
     }
     OffsetSet retained =

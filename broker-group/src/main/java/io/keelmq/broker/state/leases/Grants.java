@@ -1,12 +1,6 @@
 package io.keelmq.broker.state.leases;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.FromCursor;
-import io.keelmq.broker.state.model.Command.FromReady;
-import io.keelmq.broker.state.model.Command.Grant;
-import io.keelmq.broker.state.model.Command.GrantLeases;
-import io.keelmq.broker.state.model.Command.Waits;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LeaseId;
@@ -28,6 +22,10 @@ import io.keelmq.broker.state.topics.ConsumerGroupFilters;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.GrantLeases.Grant;
+import io.keelmq.v1.log.Waits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -56,7 +54,7 @@ public final class Grants {
       boolean maySkip) {
 
     WantedBy wanted(Waits waits) {
-      return new WantedBy(command.judgedUpTo(), waits.filters());
+      return new WantedBy(command.getJudgedUpTo(), waits.getFiltersList());
     }
 
     /**
@@ -66,7 +64,7 @@ public final class Grants {
     void pass(OffsetSet offsets) {
       queue.report(Effect.Step.FILTERED, offsets, 0, "");
       if (counts && !offsets.isEmpty() && queue.keepsUnclaimed()) {
-        queue.waitingMessages().addUnclaimed(command.judgedUpTo(), offsets);
+        queue.waitingMessages().addUnclaimed(command.getJudgedUpTo(), offsets);
       } else {
         skip(offsets);
       }
@@ -88,15 +86,19 @@ public final class Grants {
   }
 
   public Outcome apply(LogEntryInfo entry, GrantLeases command) {
-    Optional<Topic> topic = Topics.find(tables, command.topic());
+    Optional<Topic> topic = Topics.find(tables, command.getTopic());
     if (topic.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(command.getTopic());
     }
-    Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.consumerGroup());
+    Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.getConsumerGroup());
     Optional<Outcome> wrong =
-        ConsumerGroups.checkLeases(topic.get(), command.consumerGroup(), group, command.queue())
+        ConsumerGroups.checkLeases(
+                topic.get(), command.getConsumerGroup(), group, command.getQueue())
             // A reset or a conversion subscribes a group without this check.
-            .or(() -> ConsumerGroups.checkLostBinding(tables, topic.get(), command.consumerGroup()))
+            .or(
+                () ->
+                    ConsumerGroups.checkLostBinding(
+                        tables, topic.get(), command.getConsumerGroup()))
             .or(() -> check(topic.get(), command));
     if (wrong.isPresent()) {
       return wrong.get();
@@ -104,19 +106,19 @@ public final class Grants {
     boolean hasFilters = FeatureLevels.read(tables).allows(Feature.GROUP_FILTERS);
     boolean maySkip =
         !hasFilters
-            || command.judgedUpTo()
+            || command.getJudgedUpTo()
                 == ConsumerGroupFilters.newest(tables, topic.get().id(), group.get().id());
     LeaseStep step = leases.begin(entry);
     var granted = new ArrayList<Reply.Lease>();
-    step.open(topic.get(), group.get(), command.queue())
-        .filter(queue -> queue.generation() == command.generation() && !group.get().paused())
+    step.open(topic.get(), group.get(), command.getQueue())
+        .filter(queue -> queue.generation() == command.getGeneration() && !group.get().paused())
         .ifPresent(
             queue ->
                 grant(
                     new Granting(
                         command,
                         queue,
-                        entry.timeMillis() + command.invisibleMillis(),
+                        entry.timeMillis() + command.getInvisibleMillis(),
                         granted,
                         hasFilters,
                         maySkip)));
@@ -125,21 +127,21 @@ public final class Grants {
 
   private static void grant(Granting granting) {
     long gapLeft = Limits.MAX_GRANT_SPAN;
-    for (int i = 0; i < granting.command().grants().size(); i++) {
-      Grant grant = granting.command().grants().get(i);
+    for (int i = 0; i < granting.command().getGrantsCount(); i++) {
+      Grant grant = granting.command().getGrants(i);
       Optional<LitePositions> lite = granting.queue().lite();
-      if (lite.isPresent() != (grant instanceof Command.FromNames)) {
+      if (lite.isPresent() != grant.getFromNames()) {
         // The group's binding has changed since the grant was planned.
         continue;
       }
       if (lite.isPresent()) {
-        for (Candidates candidates : grant.candidates()) {
+        for (Candidates candidates : grant.getCandidatesList()) {
           fromName(granting, i, lite.get(), candidates);
         }
-      } else if (grant instanceof FromCursor fromCursor) {
-        gapLeft -= fromCursor(granting, i, fromCursor, gapLeft);
+      } else if (Commands.isFromCursor(grant)) {
+        gapLeft -= fromCursor(granting, i, grant, gapLeft);
       } else {
-        fromReady(granting, i, (FromReady) grant);
+        fromReady(granting, i, grant);
       }
     }
   }
@@ -149,14 +151,14 @@ public final class Grants {
    *
    * @param gapMost the maximum number of these offsets
    */
-  private static long fromCursor(Granting granting, int number, FromCursor grant, long gapMost) {
+  private static long fromCursor(Granting granting, int number, Grant grant, long gapMost) {
     QueueLeases queue = granting.queue();
-    if (grant.toOffset() <= queue.nextOffset() || queue.isFull()) {
+    if (grant.getToOffset() <= queue.nextOffset() || queue.isFull()) {
       return 0;
     }
     // Messages that retention has deleted are not granted, even if they were planned.
     long retained = Math.max(queue.nextOffset(), queue.firstOffset());
-    long gap = Math.max(0, grant.fromOffset() - retained);
+    long gap = Math.max(0, grant.getFromOffset() - retained);
     // In a FIFO group the message groups in a gap are unknown, so a later message could overtake an
     // earlier one. The previous grant was lost, and the planner must start at the cursor again.
     if (gap > (queue.isFifo() ? 0 : gapMost)) {
@@ -166,22 +168,24 @@ public final class Grants {
     if (queue.keepsQueueOrder() && namesNoMessageGroup(grant)) {
       return 0;
     }
-    long first = Math.max(retained, grant.fromOffset());
-    if (!granting.maySkip() && named(grant, first).size() < grant.toOffset() - first) {
+    long first = Math.max(retained, grant.getFromOffset());
+    if (!granting.maySkip() && named(grant, first).size() < grant.getToOffset() - first) {
       return 0;
     }
-    for (long from = retained; from < grant.fromOffset(); from += Limits.GAP_BATCH_MESSAGES) {
-      long count = Math.min(Limits.GAP_BATCH_MESSAGES, grant.fromOffset() - from);
+    for (long from = retained; from < grant.getFromOffset(); from += Limits.GAP_BATCH_MESSAGES) {
+      long count = Math.min(Limits.GAP_BATCH_MESSAGES, grant.getFromOffset() - from);
       queue.add(LeaseBatch.ready(queue.nextId(), OffsetSet.range(from, (int) count), 0, 0));
     }
-    queue.moveTo(grant.toOffset());
-    if (first >= grant.toOffset()) {
+    queue.moveTo(grant.getToOffset());
+    if (first >= grant.getToOffset()) {
       return gap;
     }
-    OffsetSet left = queue.withoutDeleted(OffsetSet.range(first, (int) (grant.toOffset() - first)));
-    for (Candidates candidates : grant.candidates()) {
-      long hash = queue.isFifo() ? candidates.messageGroupHash() : 0;
-      OffsetSet taken = candidates.offsets().and(left).between(0, firstThatWaits(grant, hash));
+    OffsetSet left =
+        queue.withoutDeleted(OffsetSet.range(first, (int) (grant.getToOffset() - first)));
+    for (Candidates candidates : grant.getCandidatesList()) {
+      long hash = queue.isFifo() ? candidates.getMessageGroupHash() : 0;
+      OffsetSet taken =
+          OffsetSet.of(candidates.getOffsets()).and(left).between(0, firstThatWaits(grant, hash));
       if (!taken.isEmpty()) {
         left = left.minus(taken);
         if (hash != 0 && queue.messageGroups().isHeld(hash)) {
@@ -191,28 +195,28 @@ public final class Grants {
         }
       }
     }
-    for (Waits waits : grant.waits()) {
+    for (Waits waits : grant.getWaitsList()) {
       left = left.minus(await(granting, grant, waits, left));
     }
     granting.pass(left);
     return gap;
   }
 
-  private static boolean namesNoMessageGroup(FromCursor grant) {
-    return grant.candidates().stream().anyMatch(some -> some.messageGroupHash() == 0)
-        || grant.waits().stream().anyMatch(waits -> waits.messageGroupHash() == 0);
+  private static boolean namesNoMessageGroup(Grant grant) {
+    return grant.getCandidatesList().stream().anyMatch(some -> some.getMessageGroupHash() == 0)
+        || grant.getWaitsList().stream().anyMatch(waits -> waits.getMessageGroupHash() == 0);
   }
 
   /** The offsets from {@code first} on that a grant names, as candidates or as waiting. */
-  private static OffsetSet named(FromCursor grant, long first) {
+  private static OffsetSet named(Grant grant, long first) {
     OffsetSet named = OffsetSet.EMPTY;
-    for (Candidates candidates : grant.candidates()) {
-      named = named.plus(candidates.offsets());
+    for (Candidates candidates : grant.getCandidatesList()) {
+      named = named.plus(OffsetSet.of(candidates.getOffsets()));
     }
-    for (Waits waits : grant.waits()) {
-      named = named.plus(waits.offsets());
+    for (Waits waits : grant.getWaitsList()) {
+      named = named.plus(OffsetSet.of(waits.getOffsets()));
     }
-    return named.between(first, grant.toOffset());
+    return named.between(first, grant.getToOffset());
   }
 
   /**
@@ -222,9 +226,9 @@ public final class Grants {
   private static long firstThatWaits(Grant grant, long hash) {
     long first = Long.MAX_VALUE;
     if (hash != 0) {
-      for (Waits waits : grant.waits()) {
-        if (waits.messageGroupHash() == hash && !waits.offsets().isEmpty()) {
-          first = Math.min(first, waits.offsets().first());
+      for (Waits waits : grant.getWaitsList()) {
+        if (waits.getMessageGroupHash() == hash && OffsetSet.sizeOf(waits.getOffsets()) > 0) {
+          first = Math.min(first, OffsetSet.of(waits.getOffsets()).first());
         }
       }
     }
@@ -235,13 +239,13 @@ public final class Grants {
    * Lets messages of a grant from the cursor wait for consumers with other filters. Returns these
    * messages.
    */
-  private static OffsetSet await(Granting granting, FromCursor grant, Waits waits, OffsetSet left) {
+  private static OffsetSet await(Granting granting, Grant grant, Waits waits, OffsetSet left) {
     QueueLeases queue = granting.queue();
-    long hash = queue.isFifo() ? waits.messageGroupHash() : 0;
-    OffsetSet taken = waits.offsets();
-    for (Candidates candidates : hash == 0 ? List.<Candidates>of() : grant.candidates()) {
-      if (candidates.messageGroupHash() == hash) {
-        taken = taken.plus(candidates.offsets());
+    long hash = queue.isFifo() ? waits.getMessageGroupHash() : 0;
+    OffsetSet taken = OffsetSet.of(waits.getOffsets());
+    for (Candidates candidates : hash == 0 ? List.<Candidates>of() : grant.getCandidatesList()) {
+      if (candidates.getMessageGroupHash() == hash) {
+        taken = taken.plus(OffsetSet.of(candidates.getOffsets()));
       }
     }
     taken = taken.and(left);
@@ -267,28 +271,35 @@ public final class Grants {
   private static void fromName(
       Granting granting, int number, LitePositions lite, Candidates candidates) {
     Optional<NameRow> name =
-        lite.subscribed(granting.command().clientId(), candidates.messageGroupHash());
+        lite.subscribed(granting.command().getClientId(), candidates.getMessageGroupHash());
     if (name.isEmpty()) {
       return;
     }
+    OffsetSet offsets = OffsetSet.of(candidates.getOffsets());
     Optional<LeaseBatch> holder = lite.progress().holder(name.get());
     if (holder.isPresent()) {
       fromReady(
-          granting, number, new FromReady(holder.get().id(), List.of(candidates), OffsetSet.EMPTY));
-    } else if (lite.take(name.get(), candidates.offsets())) {
-      lease(granting, number, candidates.offsets(), name.get().id(), Optional.empty());
+          granting,
+          number,
+          Grant.newBuilder()
+              .setReady(holder.get().id().toProto())
+              .addCandidates(candidates)
+              .build());
+    } else if (lite.take(name.get(), offsets)) {
+      lease(granting, number, offsets, name.get().id(), Optional.empty());
     }
   }
 
-  private static void fromReady(Granting granting, int number, FromReady grant) {
+  private static void fromReady(Granting granting, int number, Grant grant) {
     QueueLeases queue = granting.queue();
-    Optional<LeaseBatch> found = queue.find(grant.batch()).filter(LeaseBatch::isOffered);
+    Optional<LeaseBatch> found =
+        queue.find(LeaseId.of(grant.getReady())).filter(LeaseBatch::isOffered);
     if (found.isEmpty()) {
       return;
     }
     LeaseBatch batch = found.get();
     OffsetSet retained = queue.withoutDeleted(batch);
-    OffsetSet left = granting.maySkip() ? retained.minus(grant.done()) : retained;
+    OffsetSet left = granting.maySkip() ? retained.minus(OffsetSet.of(grant.getDone())) : retained;
     granting.skip(retained.minus(left));
     queue.report(Effect.Step.FILTERED, retained.minus(left), 0, "");
     if (left.isEmpty()) {
@@ -296,21 +307,21 @@ public final class Grants {
     } else if (batch.hash() != 0) {
       fromMessageGroup(granting, number, grant, batch, left);
     } else if (queue.isFifo() && batch.isUnclaimed()) {
-      var claims = new LateClaims(queue, granting.command().judgedUpTo());
-      keep(queue, batch, claims.take(batch, left, grant.waits()));
+      var claims = new LateClaims(queue, granting.command().getJudgedUpTo());
+      keep(queue, batch, claims.take(batch, left, grant.getWaitsList()));
     } else {
-      for (Candidates candidates : grant.candidates()) {
-        OffsetSet taken = candidates.offsets().and(left);
-        if (!taken.isEmpty() && (!queue.isFifo() || candidates.messageGroupHash() == 0)) {
+      for (Candidates candidates : grant.getCandidatesList()) {
+        OffsetSet taken = OffsetSet.of(candidates.getOffsets()).and(left);
+        if (!taken.isEmpty() && (!queue.isFifo() || candidates.getMessageGroupHash() == 0)) {
           left = left.minus(taken);
           lease(granting, number, taken, 0, Optional.of(batch));
         }
       }
-      for (Waits waits : grant.waits()) {
+      for (Waits waits : grant.getWaitsList()) {
         OffsetSet taken =
-            queue.isFifo() && waits.messageGroupHash() != 0
+            queue.isFifo() && waits.getMessageGroupHash() != 0
                 ? OffsetSet.EMPTY
-                : waits.offsets().and(left);
+                : OffsetSet.of(waits.getOffsets()).and(left);
         WantedBy wanted = granting.wanted(waits);
         boolean unclaimed = wanted.isUnclaimed();
         if (taken.isEmpty() || (unclaimed && batch.attempt() > 0)) {
@@ -342,21 +353,23 @@ public final class Grants {
 
   /** Leases the first messages of a batch that locks a message group, without a gap. */
   private static void fromMessageGroup(
-      Granting granting, int number, FromReady grant, LeaseBatch batch, OffsetSet left) {
+      Granting granting, int number, Grant grant, LeaseBatch batch, OffsetSet left) {
     QueueLeases queue = granting.queue();
     OffsetSet wanted = OffsetSet.EMPTY;
-    for (Candidates candidates : grant.candidates()) {
-      if (candidates.messageGroupHash() == batch.hash()) {
-        wanted = wanted.plus(candidates.offsets().and(left));
+    for (Candidates candidates : grant.getCandidatesList()) {
+      if (candidates.getMessageGroupHash() == batch.hash()) {
+        wanted = wanted.plus(OffsetSet.of(candidates.getOffsets()).and(left));
       }
     }
     OffsetSet missing = left.minus(wanted);
     OffsetSet taken = missing.isEmpty() ? left : left.between(0, missing.first());
     if (taken.isEmpty()) {
       Optional<Waits> waits =
-          grant.waits().stream()
-              .filter(one -> one.messageGroupHash() == batch.hash() && !one.filters().isEmpty())
-              .filter(one -> one.offsets().contains(left.first()))
+          grant.getWaitsList().stream()
+              .filter(
+                  one ->
+                      one.getMessageGroupHash() == batch.hash() && !one.getFiltersList().isEmpty())
+              .filter(one -> OffsetSet.of(one.getOffsets()).contains(left.first()))
               .findFirst();
       if (waits.isPresent()) {
         queue.replace(batch, batch.with(left).waitingFor(granting.wanted(waits.get())));
@@ -395,30 +408,33 @@ public final class Grants {
                 offsets,
                 attempt,
                 hash,
-                granting.command().clientId(),
-                granting.command().attemptId(),
+                granting.command().getClientId(),
+                granting.command().getAttemptId(),
                 granting.deadlineMillis(),
-                before.asAttempt(!granting.command().prefetched())));
+                before.asAttempt(!granting.command().getPrefetched())));
     if (hash != 0) {
       granting.queue().messageGroups().hold(hash, id);
       granting.queue().deliveredOffsets().add(hash, offsets.last());
     }
-    granting.queue().report(Effect.Step.DELIVERED, offsets, attempt, granting.command().clientId());
+    granting
+        .queue()
+        .report(Effect.Step.DELIVERED, offsets, attempt, granting.command().getClientId());
     granting.leases().add(new Reply.Lease(id, number, offsets, attempt, granting.deadlineMillis()));
   }
 
   private Optional<Outcome> check(Topic topic, GrantLeases command) {
-    if (command.invisibleMillis() < Limits.MIN_INVISIBLE_MILLIS
-        || command.invisibleMillis() > Limits.MAX_INVISIBLE_MILLIS) {
-      return Settlements.invisibleRejected(command.invisibleMillis(), Limits.MIN_INVISIBLE_MILLIS);
+    if (command.getInvisibleMillis() < Limits.MIN_INVISIBLE_MILLIS
+        || command.getInvisibleMillis() > Limits.MAX_INVISIBLE_MILLIS) {
+      return Settlements.invisibleRejected(
+          command.getInvisibleMillis(), Limits.MIN_INVISIBLE_MILLIS);
     }
-    if (command.clientId().length() > Limits.MAX_CLIENT_ID
-        || command.attemptId().length() > Limits.MAX_ATTEMPT_ID) {
+    if (command.getClientId().length() > Limits.MAX_CLIENT_ID
+        || command.getAttemptId().length() > Limits.MAX_ATTEMPT_ID) {
       return invalid(
           "client id of "
-              + command.clientId().length()
+              + command.getClientId().length()
               + " and attempt id of "
-              + command.attemptId().length()
+              + command.getAttemptId().length()
               + " characters: expected at most "
               + Limits.MAX_CLIENT_ID
               + " and "
@@ -427,19 +443,19 @@ public final class Grants {
     long messages = 0;
     long waiting = 0;
     long parts = 0;
-    for (Grant grant : command.grants()) {
-      parts += 1 + grant.candidates().size() + grant.waits().size();
-      for (Waits waits : grant.waits()) {
-        waiting += waits.offsets().size();
-        if (grant instanceof FromCursor && waits.filters().isEmpty()) {
+    for (Grant grant : command.getGrantsList()) {
+      parts += 1 + grant.getCandidatesCount() + grant.getWaitsCount();
+      for (Waits waits : grant.getWaitsList()) {
+        waiting += OffsetSet.sizeOf(waits.getOffsets());
+        if (Commands.isFromCursor(grant) && waits.getFiltersList().isEmpty()) {
           return invalid("messages wait for no filter");
         }
-        if (waits.filters().size() > Limits.MAX_FILTERS_PER_GROUP) {
-          return invalid(waits.filters().size() + " filters want a message");
+        if (waits.getFiltersCount() > Limits.MAX_FILTERS_PER_GROUP) {
+          return invalid(waits.getFiltersCount() + " filters want a message");
         }
       }
-      for (Candidates candidates : grant.candidates()) {
-        messages += candidates.offsets().size();
+      for (Candidates candidates : grant.getCandidatesList()) {
+        messages += OffsetSet.sizeOf(candidates.getOffsets());
       }
     }
     if (messages > Limits.MAX_GRANT_MESSAGES || parts > Limits.MAX_GRANT_PARTS) {
@@ -456,18 +472,18 @@ public final class Grants {
       return invalid(
           waiting + " messages wait: expected at most " + Limits.MAX_GRANT_WAITING + " at a time");
     }
-    long end = Queues.find(tables, topic.id(), command.queue()).endOffset();
-    for (Grant grant : command.grants()) {
-      if (grant instanceof FromCursor from
-          && (from.fromOffset() < 0
-              || from.toOffset() < from.fromOffset()
-              || from.toOffset() - from.fromOffset() > Limits.MAX_GRANT_SPAN
-              || from.toOffset() > end)) {
+    long end = Queues.find(tables, topic.id(), command.getQueue()).endOffset();
+    for (Grant grant : command.getGrantsList()) {
+      if (Commands.isFromCursor(grant)
+          && (grant.getFromOffset() < 0
+              || grant.getToOffset() < grant.getFromOffset()
+              || grant.getToOffset() - grant.getFromOffset() > Limits.MAX_GRANT_SPAN
+              || grant.getToOffset() > end)) {
         return invalid(
             "a grant from "
-                + from.fromOffset()
+                + grant.getFromOffset()
                 + " to "
-                + from.toOffset()
+                + grant.getToOffset()
                 + ": expected at most "
                 + Limits.MAX_GRANT_SPAN
                 + " offsets below the queue's end, which is "

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.leases;
 
-import io.keelmq.broker.state.model.Command.ImportedRetry;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -17,6 +16,7 @@ import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.MissedMessages;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Subscriptions;
+import io.keelmq.v1.log.ImportRetries.Retry;
 import java.util.List;
 import java.util.Optional;
 
@@ -45,7 +45,7 @@ public final class ImportedRetryRows {
   }
 
   /** The first retries, by the offsets of their messages. */
-  public static List<ImportedRetry> between(
+  public static List<Retry> between(
       TableReads tables, Subscription at, long fromOffset, long toOffset, int limit) {
     return tables
         .range(
@@ -58,22 +58,22 @@ public final class ImportedRetryRows {
         .toList();
   }
 
-  public static Optional<ImportedRetry> find(TableReads tables, Subscription at, long offset) {
+  public static Optional<Retry> find(TableReads tables, Subscription at, long offset) {
     return tables
         .get(Table.LEASES, LeaseKeys.importedRetry(at, offset))
         .map(ImportedRetryRows::read);
   }
 
   /** The caller changes the number. */
-  public static void put(Tables tables, Subscription at, ImportedRetry retry, long dueMillis) {
+  public static void put(Tables tables, Subscription at, Retry retry, long dueMillis) {
     tables.put(
         Table.LEASES,
-        LeaseKeys.importedRetry(at, retry.offset()),
+        LeaseKeys.importedRetry(at, retry.getOffset()),
         new RowWriter(28)
-            .int64(retry.offset())
-            .int32(retry.failedAttempts())
+            .int64(retry.getOffset())
+            .int32(retry.getFailedAttempts())
             .int64(dueMillis)
-            .int64(retry.messageGroupHash())
+            .int64(retry.getMessageGroupHash())
             .done());
   }
 
@@ -90,18 +90,16 @@ public final class ImportedRetryRows {
    *
    * @return the number of retries that are left
    */
-  public static long remove(
-      Tables tables, Subscription at, List<ImportedRetry> retries, long nowMillis) {
+  public static long remove(Tables tables, Subscription at, List<Retry> retries, long nowMillis) {
     retries.forEach(
-        retry -> tables.delete(Table.LEASES, LeaseKeys.importedRetry(at, retry.offset())));
+        retry -> tables.delete(Table.LEASES, LeaseKeys.importedRetry(at, retry.getOffset())));
     long left = retries.isEmpty() ? 0 : count(tables, at) - retries.size();
     putCount(tables, at, left);
     ConsumerGroups.find(tables, at.groupId())
         .filter(group -> Subscriptions.hasPosition(tables, at.groupId(), at.topicId()))
         .ifPresent(
             group -> {
-              var offsets =
-                  OffsetSet.of(retries.stream().mapToLong(ImportedRetry::offset).toArray());
+              var offsets = OffsetSet.of(retries.stream().mapToLong(Retry::getOffset).toArray());
               // The messages from the group's position on count as unread.
               long position = MissedMessages.position(tables, at, group);
               var missed = new MissedMessages(tables);
@@ -121,16 +119,20 @@ public final class ImportedRetryRows {
       return true;
     }
     long firstOffset = Queues.find(tables, at.topicId(), at.queue()).firstOffset();
-    List<ImportedRetry> deleted =
-        between(tables, at, 0, firstOffset, Limits.IMPORTED_RETRIES_AT_ONCE);
+    List<Retry> deleted = between(tables, at, 0, firstOffset, Limits.IMPORTED_RETRIES_AT_ONCE);
     if (!deleted.isEmpty()) {
       remove(tables, at, deleted, nowMillis);
     }
     return deleted.isEmpty();
   }
 
-  private static ImportedRetry read(byte[] row) {
+  private static Retry read(byte[] row) {
     var in = new RowReader(row);
-    return new ImportedRetry(in.int64(), in.int32(), in.int64(), in.int64());
+    return Retry.newBuilder()
+        .setOffset(in.int64())
+        .setFailedAttempts(in.int32())
+        .setDueMillis(in.int64())
+        .setMessageGroupHash(in.int64())
+        .build();
   }
 }

@@ -1,11 +1,11 @@
 package io.keelmq.broker.state.leases;
 
-import io.keelmq.broker.state.model.Command.Waits;
 import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords.Failure;
 import io.keelmq.broker.state.model.WantedBy;
 import io.keelmq.broker.state.rows.LeaseBatch;
+import io.keelmq.v1.log.Waits;
 import java.util.List;
 
 /**
@@ -29,9 +29,9 @@ record LateClaims(QueueLeases queue, int judgedUpTo) {
     OffsetSet left = retained;
     OffsetSet overtaken = OffsetSet.EMPTY;
     for (Waits waits : compared) {
-      var wanted = new WantedBy(judgedUpTo, waits.filters());
-      long hash = waits.messageGroupHash();
-      OffsetSet taken = waits.offsets().and(left);
+      var wanted = new WantedBy(judgedUpTo, waits.getFiltersList());
+      long hash = waits.getMessageGroupHash();
+      OffsetSet taken = OffsetSet.of(waits.getOffsets()).and(left);
       if (wanted.isUnclaimed()) {
         queue.waitingMessages().addUnclaimed(wanted, taken, batch.deadlineMillis());
         left = left.minus(taken);
@@ -40,10 +40,10 @@ record LateClaims(QueueLeases queue, int judgedUpTo) {
         OffsetSet inOrder = taken.minus(late);
         // The filters are those of the first message. Without it, any consumer has to examine the
         // rest.
-        boolean isKnown = inOrder.size() == waits.offsets().size();
+        boolean isKnown = inOrder.size() == OffsetSet.sizeOf(waits.getOffsets());
         queue
             .messageGroups()
-            .admit(hash, inOrder, isKnown ? wanted : new WantedBy(0, waits.filters()));
+            .admit(hash, inOrder, isKnown ? wanted : new WantedBy(0, waits.getFiltersList()));
         overtaken = overtaken.plus(late);
         left = left.minus(taken);
       }

@@ -2,7 +2,6 @@ package io.keelmq.broker.state.leases;
 
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
-import io.keelmq.broker.state.model.LiteStart;
 import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
@@ -16,6 +15,7 @@ import io.keelmq.broker.state.rows.LiteRows.ProgressRow;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.LiteStart;
 import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -97,19 +97,21 @@ final class LitePositions {
   void seek(NameRow name, LiteStart start) {
     long committed = progress.committed(name);
     long wanted =
-        switch (start.kind()) {
+        switch (start.getKind()) {
           case CONTINUE -> committed;
           case FIRST -> name.first();
           case END -> name.end();
-          case OFFSET -> start.value();
-          case BACK -> committed - start.value();
+          case OFFSET -> start.getValue();
+          case BACK -> committed - start.getValue();
+          case UNRECOGNIZED ->
+              throw new IllegalArgumentException("the kind of start was not checked");
         };
     long target = Math.max(name.first(), Math.min(wanted, name.end()));
     long position = progress.position(name);
     // A dead letter that is delivered again can be followed by messages that are settled.
     boolean isThere =
         target == committed && progress.unsettled(name).size() >= position - committed;
-    if (start.kind() == LiteStart.Kind.CONTINUE || isThere) {
+    if (start.getKind() == LiteStart.Kind.CONTINUE || isThere) {
       return;
     }
     long targetOffset = target < name.end() ? index.offset(name, target) : Long.MAX_VALUE;

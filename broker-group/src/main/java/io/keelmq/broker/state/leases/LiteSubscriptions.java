@@ -1,11 +1,9 @@
 package io.keelmq.broker.state.leases;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command.SubscribeNames;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LiteBinding;
-import io.keelmq.broker.state.model.LiteStart;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
@@ -27,6 +25,8 @@ import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.v1.LiteStart;
+import io.keelmq.v1.log.SubscribeNames;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +43,9 @@ import java.util.stream.Stream;
  * <p>Owned by the apply thread.
  */
 public final class LiteSubscriptions {
+
+  private static final LiteStart FIRST =
+      LiteStart.newBuilder().setKind(LiteStart.Kind.FIRST).build();
 
   private final Tables tables;
   private final Counters counters;
@@ -99,28 +102,29 @@ public final class LiteSubscriptions {
 
   public Outcome apply(LogEntryInfo entry, SubscribeNames command) {
     Optional<Outcome> wrong =
-        check(command).or(() -> checkBinding(tables, command.consumerGroup(), command.topic()));
+        check(command)
+            .or(() -> checkBinding(tables, command.getConsumerGroup(), command.getTopic()));
     if (wrong.isPresent()) {
       return wrong.get();
     }
     var change =
         new Change(
             command,
-            Topics.find(tables, command.topic()).orElseThrow(),
-            ConsumerGroups.findNamed(tables, command.consumerGroup()).orElseThrow());
+            Topics.find(tables, command.getTopic()).orElseThrow(),
+            ConsumerGroups.findNamed(tables, command.getConsumerGroup()).orElseThrow());
     return change.checkLimits().orElseGet(() -> change.make(leases.begin(entry)));
   }
 
   private static Optional<Outcome> check(SubscribeNames command) {
     List<String> names =
-        Stream.concat(command.added().stream(), command.removed().stream()).toList();
+        Stream.concat(command.getAddedList().stream(), command.getRemovedList().stream()).toList();
     if (names.size() > Limits.MAX_LITE_CHANGES || Set.copyOf(names).size() < names.size()) {
       return reject(
           Rejection.INVALID, "expected at most " + Limits.MAX_LITE_CHANGES + " names, each once");
     }
-    if (command.clientId().isEmpty()
-        || command.clientId().length() > Limits.MAX_CLIENT_ID
-        || command.start().value() < 0) {
+    if (command.getClientId().isEmpty()
+        || command.getClientId().length() > Limits.MAX_CLIENT_ID
+        || command.getStart().getValue() < 0) {
       return reject(
           Rejection.INVALID,
           "expected a client id of 1 to "
@@ -149,12 +153,14 @@ public final class LiteSubscriptions {
       this.group = group;
       this.binding = group.settings().lite().orElseThrow();
       this.at = Subscription.ofLite(topic.id(), group.id());
-      this.clientId = command.clientId();
+      this.clientId = command.getClientId();
       this.removed =
-          command.removed().stream().filter(name -> has(tables, at, clientId, name)).toList();
-      for (String name : command.added()) {
+          command.getRemovedList().stream()
+              .filter(name -> has(tables, at, clientId, name))
+              .toList();
+      for (String name : command.getAddedList()) {
         List<String> present = subscribers(tables, at, name);
-        boolean staysTaken = binding.exclusive() && command.restores() && !present.isEmpty();
+        boolean staysTaken = binding.exclusive() && command.getRestores() && !present.isEmpty();
         if (!present.contains(clientId) && !staysTaken) {
           added.put(name, present);
         }
@@ -197,7 +203,7 @@ public final class LiteSubscriptions {
       for (String name : removed) {
         remove(at, clientId, name);
         if (binding.rewindOnUnsubscribe()) {
-          seek(positions, name, LiteStart.FIRST);
+          seek(positions, name, FIRST);
         }
       }
       added.forEach(
@@ -207,7 +213,7 @@ public final class LiteSubscriptions {
             }
             tables.put(Table.LEASES, LiteKeys.subscriber(at, name, clientId), new byte[0]);
             tables.put(Table.LEASES, LiteKeys.subscribedName(at, clientId, name), new byte[0]);
-            seek(positions, name, command.start());
+            seek(positions, name, command.getStart());
             step.add(new Effect.LiteNameReady(group.id(), topic.id(), name));
           });
       counters.add(Counters.LITE_SUBSCRIPTIONS, added.size());
@@ -228,12 +234,12 @@ public final class LiteSubscriptions {
         step.add(new Effect.LiteNameTaken(group.name(), topic.name(), name, owner));
       }
       if (binding.rewindOnTakeover()) {
-        seek(positions, name, LiteStart.FIRST);
+        seek(positions, name, FIRST);
       }
     }
 
     private void seek(LitePositions positions, String name, LiteStart start) {
-      if (!command.restores()) {
+      if (!command.getRestores()) {
         new LiteIndex(tables, topic.id()).name(name).ifPresent(row -> positions.seek(row, start));
       }
     }

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.leases;
 
-import io.keelmq.broker.state.model.Command.ImportedRetry;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LeaseId;
@@ -22,6 +21,7 @@ import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.RetryIndex;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
+import io.keelmq.v1.log.ImportRetries.Retry;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -147,19 +147,19 @@ public final class Redeliveries {
    *
    * @param retries of retained messages, ascending
    */
-  public List<Effect> retry(LogEntryInfo entry, Subscription at, List<ImportedRetry> retries) {
+  public List<Effect> retry(LogEntryInfo entry, Subscription at, List<Retry> retries) {
     LeaseStep step = leases.begin(entry);
     QueueLeases queue = step.open(at).orElseThrow();
-    OffsetSet all = OffsetSet.of(retries.stream().mapToLong(ImportedRetry::offset).toArray());
+    OffsetSet all = OffsetSet.of(retries.stream().mapToLong(Retry::getOffset).toArray());
     OffsetSet outstanding = LeaseQueries.outstanding(tables, at, queue.generation(), all);
-    for (ImportedRetry retry : retries) {
+    for (Retry retry : retries) {
       add(
           queue,
-          queue.lockOf(retry.messageGroupHash()),
-          OffsetSet.of(retry.offset()).minus(outstanding),
+          queue.lockOf(retry.getMessageGroupHash()),
+          OffsetSet.of(retry.getOffset()).minus(outstanding),
           // The other system has promised one more attempt.
-          Math.min(retry.failedAttempts(), queue.maxAttempts() - 1),
-          retry.dueMillis());
+          Math.min(retry.getFailedAttempts(), queue.maxAttempts() - 1),
+          retry.getDueMillis());
     }
     return step.end();
   }

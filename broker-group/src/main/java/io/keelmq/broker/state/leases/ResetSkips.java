@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.leases;
 
-import io.keelmq.broker.state.model.Command.QueueOffset;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -15,6 +14,7 @@ import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.MissedMessages;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Subscriptions;
+import io.keelmq.v1.log.LogQueueOffset;
 import java.util.List;
 import java.util.TreeMap;
 
@@ -35,10 +35,10 @@ public final class ResetSkips {
   private final Tables tables;
   private final MissedMessages missed;
   private final long nowMillis;
-  private final List<QueueOffset> targets;
+  private final List<LogQueueOffset> targets;
   private long readsLeft = MAX_READ;
 
-  public ResetSkips(Tables tables, long nowMillis, List<QueueOffset> targets) {
+  public ResetSkips(Tables tables, long nowMillis, List<LogQueueOffset> targets) {
     this.tables = tables;
     this.missed = new MissedMessages(tables);
     this.nowMillis = nowMillis;
@@ -53,7 +53,7 @@ public final class ResetSkips {
     }
     // If a queue is named twice, its last target holds.
     var byQueue = new TreeMap<Integer, Long>();
-    targets.forEach(target -> byQueue.put(target.queue(), target.offset()));
+    targets.forEach(target -> byQueue.put(target.getQueue(), target.getOffset()));
     byQueue.forEach(
         (queue, target) -> {
           var at = new Subscription(topic.id(), group.id(), queue);

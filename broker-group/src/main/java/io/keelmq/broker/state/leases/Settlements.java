@@ -1,10 +1,9 @@
 package io.keelmq.broker.state.leases;
 
-import io.keelmq.broker.state.model.Command.SettleLeases;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -20,6 +19,9 @@ import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.v1.log.SettleLeases;
+import io.keelmq.v1.log.SettleLeases.Kind;
+import io.keelmq.v1.log.SettleLeases.Settlement;
 import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;
@@ -37,19 +39,19 @@ public final class Settlements {
 
   private static final SettledPart NOTHING = new SettledPart(0, Optional.empty(), 0);
 
-  private static final Map<SettlementKind, Effect.Step> REPORTED =
+  private static final Map<Kind, Effect.Step> REPORTED =
       Map.of(
-          SettlementKind.ACK,
+          Kind.ACK,
           Effect.Step.ACKNOWLEDGED,
-          SettlementKind.NACK,
+          Kind.NACK,
           Effect.Step.RETURNED,
-          SettlementKind.RELEASE,
+          Kind.RELEASE,
           Effect.Step.RELEASED,
-          SettlementKind.SUSPEND,
+          Kind.SUSPEND,
           Effect.Step.RELEASED,
-          SettlementKind.ABANDON,
+          Kind.ABANDON,
           Effect.Step.RELEASED,
-          SettlementKind.CRASH,
+          Kind.CRASH,
           Effect.Step.EXPIRED);
 
   /**
@@ -85,50 +87,49 @@ public final class Settlements {
   }
 
   public Outcome apply(LogEntryInfo entry, SettleLeases command) {
-    Optional<Topic> topic = Topics.find(tables, command.topic());
+    Optional<Topic> topic = Topics.find(tables, command.getTopic());
     if (topic.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(command.getTopic());
     }
-    Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.consumerGroup());
+    Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.getConsumerGroup());
     Optional<Outcome> wrong =
-        ConsumerGroups.checkLeases(topic.get(), command.consumerGroup(), group, command.queue())
+        ConsumerGroups.checkLeases(
+                topic.get(), command.getConsumerGroup(), group, command.getQueue())
             .or(() -> check(command));
     if (wrong.isPresent()) {
       return wrong.get();
     }
     LeaseStep step = leases.begin(entry);
     Optional<QueueLeases> queue =
-        step.open(topic.get(), group.get(), command.queue())
-            .filter(open -> open.generation() == command.generation());
-    var parts = new ArrayList<SettledPart>(command.settlements().size());
-    for (Settlement settlement : command.settlements()) {
+        step.open(topic.get(), group.get(), command.getQueue())
+            .filter(open -> open.generation() == command.getGeneration());
+    var parts = new ArrayList<SettledPart>(command.getSettlementsCount());
+    for (Settlement settlement : command.getSettlementsList()) {
       parts.add(queue.map(open -> settle(open, settlement)).orElse(NOTHING));
     }
     return new Outcome(new Reply.Settled(parts), step.end());
   }
 
   private static SettledPart settle(QueueLeases queue, Settlement settlement) {
-    Optional<LeaseBatch> found = queue.find(settlement.lease());
+    Optional<LeaseBatch> found = queue.find(LeaseId.of(settlement.getLease()));
     // A batch without an attempt was never delivered under its id.
     if (found.isEmpty() || found.get().attempt() == 0) {
       return NOTHING;
     }
     LeaseBatch batch = found.get();
-    OffsetSet chosen =
-        settlement.offsets().isEmpty()
-            ? batch.offsets()
-            : batch.offsets().and(settlement.offsets());
+    OffsetSet named = OffsetSet.of(settlement.getOffsets());
+    OffsetSet chosen = named.isEmpty() ? batch.offsets() : batch.offsets().and(named);
     boolean exhausted = batch.state() == LeaseBatch.State.EXHAUSTED;
-    if (chosen.isEmpty() || (exhausted && settlement.kind() != SettlementKind.ACK)) {
+    if (chosen.isEmpty() || (exhausted && settlement.getKind() != Kind.ACK)) {
       return NOTHING;
     }
-    if (settlement.kind().isForGoneConsumer() && !isOwned(batch)) {
+    if (Commands.isForGoneConsumer(settlement.getKind()) && !isOwned(batch)) {
       return NOTHING;
     }
-    if (REPORTED.containsKey(settlement.kind())) {
-      queue.report(REPORTED.get(settlement.kind()), chosen, batch.attempt(), batch.clientId());
+    if (REPORTED.containsKey(settlement.getKind())) {
+      queue.report(REPORTED.get(settlement.getKind()), chosen, batch.attempt(), batch.clientId());
     }
-    switch (settlement.kind()) {
+    switch (settlement.getKind()) {
       case ACK -> queue.take(batch, chosen);
       case NACK ->
           giveBack(
@@ -137,39 +138,39 @@ public final class Settlements {
               chosen,
               new Ending(
                   Unanswered.NONE,
-                  settlement.millis(),
+                  settlement.getMillis(),
                   DeadLetterReason.FAILED,
-                  settlement.error()));
+                  settlement.getError()));
       case ABANDON, CRASH ->
           giveBack(
               queue,
               batch,
               chosen,
               unanswered(
-                  batch,
-                  settlement.kind() == SettlementKind.CRASH,
-                  DeadLetterReason.CONSUMER_DIED));
+                  batch, settlement.getKind() == Kind.CRASH, DeadLetterReason.CONSUMER_DIED));
       case RELEASE -> release(queue, batch, chosen);
       case SUSPEND -> {
-        return suspend(queue, batch, chosen, settlement.millis());
+        return suspend(queue, batch, chosen, settlement.getMillis());
       }
       case DEAD_LETTER -> {
         queue.take(batch, chosen);
         // RocketMQ's SDKs, which poll, do this when their own retries have failed.
         var reason =
             batch.attemptId().isEmpty() ? DeadLetterReason.REJECTED : DeadLetterReason.FAILED;
-        queue.deadLetter(chosen, new Failure(reason, batch.attempt(), settlement.error()));
+        queue.deadLetter(chosen, new Failure(reason, batch.attempt(), settlement.getError()));
       }
       case DISOWN -> {
-        return disown(queue, batch, settlement.millis());
+        return disown(queue, batch, settlement.getMillis());
       }
       case EXTEND -> {
         // A returned message has no client. A renewal that was already in progress must not hide
         // it.
         return batch.clientId().isEmpty()
             ? NOTHING
-            : extend(queue, batch, chosen, settlement.millis());
+            : extend(queue, batch, chosen, settlement.getMillis());
       }
+      case KIND_UNSPECIFIED, UNRECOGNIZED ->
+          throw new IllegalArgumentException("the kind of settlement was not checked");
     }
     return new SettledPart(chosen.size(), Optional.empty(), 0);
   }
@@ -326,26 +327,26 @@ public final class Settlements {
   }
 
   private static Optional<Outcome> check(SettleLeases command) {
-    if (command.settlements().size() > Limits.MAX_SETTLEMENTS) {
+    if (command.getSettlementsCount() > Limits.MAX_SETTLEMENTS) {
       return Optional.of(
           Outcome.rejected(
               Rejection.INVALID,
-              command.settlements().size()
+              command.getSettlementsCount()
                   + " settlements: expected at most "
                   + Limits.MAX_SETTLEMENTS));
     }
-    for (Settlement settlement : command.settlements()) {
-      if (settlement.error().length() > Limits.MAX_ERROR) {
+    for (Settlement settlement : command.getSettlementsList()) {
+      if (settlement.getError().length() > Limits.MAX_ERROR) {
         return Optional.of(
             Outcome.rejected(
                 Rejection.INVALID, "an error has at most " + Limits.MAX_ERROR + " characters"));
       }
-      long millis = settlement.millis();
-      if ((settlement.kind() == SettlementKind.NACK || settlement.kind() == SettlementKind.SUSPEND)
+      long millis = settlement.getMillis();
+      if ((settlement.getKind() == Kind.NACK || settlement.getKind() == Kind.SUSPEND)
           && (millis < 0 || millis > Limits.MAX_INVISIBLE_MILLIS)) {
         return invisibleRejected(millis, 0);
       }
-      if ((settlement.kind() == SettlementKind.EXTEND || settlement.kind() == SettlementKind.DISOWN)
+      if ((settlement.getKind() == Kind.EXTEND || settlement.getKind() == Kind.DISOWN)
           && (millis < Limits.MIN_INVISIBLE_MILLIS || millis > Limits.MAX_INVISIBLE_MILLIS)) {
         return invisibleRejected(millis, Limits.MIN_INVISIBLE_MILLIS);
       }

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
@@ -14,6 +13,7 @@ import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.Catalogue;
+import io.keelmq.v1.log.PutAccess;
 import java.util.List;
 import java.util.Optional;
 
@@ -35,14 +35,13 @@ final class AccessRows {
     this.catalogue = catalogue;
   }
 
-  Outcome put(Command.PutAccess command) {
+  Outcome put(PutAccess command) {
     Optional<Outcome> wrong = catalogue.checkIsFirst().or(() -> check(command));
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    var value = new byte[command.value().remaining()];
-    command.value().duplicate().get(value);
-    byte[] key = Keys.access(command.name());
+    byte[] value = command.getValue().toByteArray();
+    byte[] key = Keys.access(command.getName());
     int growth = value.length - tables.get(Table.CATALOG, key).map(old -> old.length).orElse(0);
     if (counters.get(Counters.ACCESS_BYTES) + growth > Limits.MAX_ACCESS_BYTES) {
       return Outcome.rejected(
@@ -61,14 +60,14 @@ final class AccessRows {
     return Outcome.of(new Reply.Done(), new Effect.AccessChanged());
   }
 
-  private Optional<Outcome> check(Command.PutAccess command) {
-    if (!Names.isPrintable(command.name(), Limits.MAX_ACCESS_NAME)) {
+  private Optional<Outcome> check(PutAccess command) {
+    if (!Names.isPrintable(command.getName(), Limits.MAX_ACCESS_NAME)) {
       return Optional.of(
           Outcome.rejected(
               Rejection.INVALID,
               "name: expected 1 to " + Limits.MAX_ACCESS_NAME + " printable characters"));
     }
-    return command.readVersion() == version(tables)
+    return command.getReadVersion() == version(tables)
         ? Optional.empty()
         : Optional.of(
             Outcome.rejected(

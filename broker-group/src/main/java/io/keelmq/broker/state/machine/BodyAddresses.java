@@ -1,13 +1,13 @@
 package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.model.BodyAddress;
-import io.keelmq.broker.state.model.Command.HeldKey;
-import io.keelmq.broker.state.model.Command.RunKey;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.v1.log.HeldKey;
+import io.keelmq.v1.log.RunKey;
 
 /**
  * The addresses of message bodies, as the rows contain them. A log entry that no row of {@link
@@ -34,14 +34,24 @@ public final class BodyAddresses {
 
   public static OfRun run(byte[] key, byte[] value) {
     var in = new RowReader(key);
-    var name = new RunKey(in.int64(), in.int32(), in.int64());
-    return new OfRun(name, Rows.run(name.firstOffset(), value));
+    var name =
+        RunKey.newBuilder()
+            .setTopicId(in.int64())
+            .setQueue(in.int32())
+            .setFirstOffset(in.int64())
+            .build();
+    return new OfRun(name, Rows.run(name.getFirstOffset(), value));
   }
 
   public static OfHeld held(byte[] key, byte[] value) {
     var in = new RowReader(key);
-    var name = new HeldKey(in.int64(), new HeldId(in.int64(), in.int32()));
+    var name =
+        HeldKey.newBuilder()
+            .setTopicId(in.int64())
+            .setHeld(new HeldId(in.int64(), in.int32()).toProto())
+            .build();
     var row = Rows.held(value);
-    return new OfHeld(name, row.address(name.held()), row.storedBytes(), row.source().isPresent());
+    return new OfHeld(
+        name, row.address(HeldId.of(name.getHeld())), row.storedBytes(), row.source().isPresent());
   }
 }

@@ -14,14 +14,16 @@ import io.keelmq.broker.state.leases.ResetSkips;
 import io.keelmq.broker.state.leases.Settlements;
 import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.CommandLevels;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.DeadLetterSettings;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Topic;
@@ -65,6 +67,12 @@ import io.keelmq.broker.state.topics.RetryMarks;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Topics;
 import io.keelmq.broker.state.topics.Trims;
+import io.keelmq.v1.log.HandOver;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.PutTopic;
+import io.keelmq.v1.log.RaiseFeatureLevel;
+import io.keelmq.v1.log.SeekOffsets;
+import io.keelmq.v1.log.TrimQueues;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -210,7 +218,7 @@ public final class BrokerState {
    * @param origin identifies the command across retries; absent if the command itself identifies
    *     repeats
    */
-  public Outcome apply(LogEntryInfo entry, Optional<CommandOrigin> origin, Command command) {
+  public Outcome apply(LogEntryInfo entry, Optional<CommandOrigin> origin, PlacedCommand command) {
     if (entry.index() <= applied.index()) {
       throw new IllegalStateException(
           "entry " + entry.index() + " comes after " + applied.index() + " was applied");
@@ -268,358 +276,179 @@ public final class BrokerState {
     return FeatureLevels.read(raw);
   }
 
-  private Outcome decide(LogEntryInfo entry, Command command) {
-    return levels.allow(command)
-        ? deadlines.finish(entry, command.accept(new Rules(entry)))
-        : levels.refused(command);
+  private Outcome decide(LogEntryInfo entry, PlacedCommand placed) {
+    int needed = CommandLevels.needed(placed.command());
+    return levels.reaches(needed)
+        ? deadlines.finish(entry, dispatch(entry, placed))
+        : levels.refused(needed);
   }
 
-  /** Gives each command of an entry to the part of the state that decides it. */
-  private final class Rules implements Command.Visitor<Outcome> {
-    private final LogEntryInfo entry;
+  /** Gives a command to the part of the state that decides it. */
+  private Outcome dispatch(LogEntryInfo entry, PlacedCommand placed) {
+    LogCommand command = placed.command();
+    return switch (command.getCommandCase()) {
+      case SEND_MESSAGES ->
+          sends.apply(
+              entry, command.getSendMessages(), placed.runs(), takeOrdinals(placed.runs().size()));
+      case ADOPT_MESSAGE_IDS -> {
+        var adopt = command.getAdoptMessageIds();
+        yield sends.adopt(entry, adopt, takeOrdinals(adopt.getIdsCount()));
+      }
+      case PUT_TOPIC -> putTopic(entry, command.getPutTopic());
+      case GUARDED ->
+          Guards.check(tables, command.getGuarded())
+              .map(rejected -> Outcome.of(rejected))
+              .orElseGet(
+                  () -> dispatch(entry, new PlacedCommand(command.getGuarded().getChange())));
+      case LOCATE_SEND -> sends.locate(entry, command.getLocateSend(), takeOrdinals(1));
+      case DELETE_TOPIC -> {
+        var delete = command.getDeleteTopic();
+        Optional<Topic> before = Topics.find(tables, delete.getTopic());
+        yield retryDrops.afterDeletion(entry, before, topics.delete(entry, delete));
+      }
+      case BIND_NAMESPACE -> NamespaceBindings.apply(tables, entry, command.getBindNamespace());
+      case PLACE_TOPIC -> placements.apply(entry, command.getPlaceTopic());
+      case PUT_BROKER_GROUPS -> catalogue.put(entry, command.getPutBrokerGroups());
+      case DRAIN_BROKER_GROUP -> catalogue.drain(entry, command.getDrainBrokerGroup());
+      case REMOVE_BROKER_GROUP -> catalogue.remove(entry, command.getRemoveBrokerGroup());
+      case PUT_ACCESS -> access.put(command.getPutAccess());
+      case SET_LIMITS -> {
+        Outcome outcome = Capacities.set(tables, command.getSetLimits());
+        messageIds.readLimit();
+        yield outcome;
+      }
+      case EARLIER_QUEUES_CONSUMED -> groups.earlierConsumed(command.getEarlierQueuesConsumed());
+      case AWAIT_MESSAGE_GROUPS -> awaited.apply(entry, command.getAwaitMessageGroups());
+      case INHERIT_SUBSCRIPTION -> groups.inherit(entry, command.getInheritSubscription());
+      case SUBSCRIPTIONS_INHERITED -> addedQueues.inherited(command.getSubscriptionsInherited());
+      case CATALOGUE_FOLLOWED -> catalogue.followed(command.getCatalogueFollowed());
+      case PUT_CONSUMER_GROUP -> groups.create(entry, command.getPutConsumerGroup());
+      case DELETE_CONSUMER_GROUP -> groups.delete(entry, command.getDeleteConsumerGroup());
+      case COMMIT_OFFSETS -> groups.commit(entry, command.getCommitOffsets());
+      case SET_OFFSETS -> retryMarks.commit(entry, command.getSetOffsets());
+      case MARK_RETRIES -> retryMarks.mark(entry, command.getMarkRetries());
+      case SET_MEMBER_FILTERS -> MemberFilters.set(tables, entry, command.getSetMemberFilters());
+      case LOCK_QUEUES -> locks.lock(entry, command.getLockQueues());
+      case UNLOCK_QUEUES -> locks.unlock(command.getUnlockQueues());
+      case SEND_BACK -> retries.sendBack(entry, command.getSendBack(), takeOrdinals(1));
+      case OPEN_GROUP_TOPIC -> retries.open(entry, command.getOpenGroupTopic());
+      case CONVERT_CONSUMER_GROUP -> {
+        var convert = command.getConvertConsumerGroup();
+        yield withLiteStart(
+            entry, conversions.apply(entry, convert), convert.getTo().getConsumerGroup());
+      }
+      case SUBSCRIBE_GROUP -> {
+        var subscribe = command.getSubscribeGroup();
+        Outcome outcome = groups.subscribe(entry, subscribe);
+        yield FeatureLevels.allows(tables, Feature.MISSED_MESSAGES)
+            ? withLiteStart(entry, outcome, subscribe.getConsumerGroup())
+            : outcome;
+      }
+      case START_OFFSETS -> groups.start(entry, command.getStartOffsets());
+      case NOTE_PULL -> groups.notePull(entry, command.getNotePull());
+      case IMPORT_OFFSETS -> groups.importOffsets(command.getImportOffsets());
+      case IMPORT_RETRIES -> {
+        var imported = command.getImportRetries();
+        yield groups.importInto(
+            imported.getConsumerGroup(),
+            imported.getTopic(),
+            (topic, group) -> importedRetries.add(entry, topic, group, imported));
+      }
+      case START_SUBSCRIPTION -> groups.start(entry, command.getStartSubscription());
+      case SUBSCRIPTION_ANNOUNCED -> groups.announced(command.getSubscriptionAnnounced());
+      case END_SUBSCRIPTION -> {
+        var end = command.getEndSubscription();
+        yield retryDrops.afterEnd(entry, end, groups.end(entry, end));
+      }
+      case PUT_DEAD_LETTER_SETTINGS ->
+          deadLetterTopics.put(entry, DeadLetterSettings.of(command.getPutDeadLetterSettings()));
+      case GRANT_LEASES -> grants.apply(entry, command.getGrantLeases());
+      case UPDATE_FILTERS -> filters.update(entry, command.getUpdateFilters());
+      case SUBSCRIBE_NAMES -> liteSubscriptions.apply(entry, command.getSubscribeNames());
+      case ALTER_CONSUMER_GROUP -> groups.alter(entry, command.getAlterConsumerGroup());
+      case ASSIGN_POPS -> groups.assignPops(entry, command.getAssignPops());
+      case PAUSE_CONSUMER_GROUP -> groups.pause(entry, command.getPauseConsumerGroup());
+      case FINISH_DEAD_LETTERS -> finishedLetters.apply(entry, command.getFinishDeadLetters());
+      case SETTLE_LEASES -> settlements.apply(entry, command.getSettleLeases());
+      case RECALL_MESSAGE -> held.recall(command.getRecallMessage());
+      case END_TRANSACTION -> held.end(entry, command.getEndTransaction());
+      case HEARD_CHECKS -> held.heard(entry, command.getHeardChecks());
+      case HELD_FORWARDED -> held.forwarded(command.getHeldForwarded());
+      case ADVANCE_TIME -> advanceTime(entry);
+      case FOLLOW_CLOCKS -> {
+        Outcome outcome = TimelineRow.follow(tables, entry, command.getFollowClocks());
+        leastMillis = Math.max(leastMillis, TimelineRow.read(tables).reachedMillis());
+        yield outcome;
+      }
+      case CONFIRM_TIME -> TimelineRow.confirm(tables, entry);
+      case HAND_OVER -> handOver(entry, command.getHandOver());
+      case SEEK_OFFSETS -> seek(entry, command.getSeekOffsets());
+      case RELOCATE_BODIES ->
+          relocations.apply(entry, command.getRelocateBodies(), placed.bodyPositions());
+      case TRIM_QUEUES -> trim(entry, command.getTrimQueues());
+      case RECORD_MEMBERS,
+          JOIN_REPLICA,
+          ANNOUNCE_REPLICA,
+          PROMOTE_REPLICA,
+          DEMOTE_REPLICA,
+          RETIRE_REPLICA,
+          REPLICA_VOTES,
+          REPLICA_LEFT ->
+          members.apply(command);
+      case RAISE_FEATURE_LEVEL -> raise(entry, command.getRaiseFeatureLevel());
+      case COMMAND_NOT_SET -> throw new IllegalArgumentException("a command without content");
+    };
+  }
 
-    Rules(LogEntryInfo entry) {
-      this.entry = entry;
-    }
+  /** Returns the first of so many consecutive numbers for message ids. */
+  private int takeOrdinals(int count) {
+    ordinal += count;
+    return ordinal - count;
+  }
 
-    @Override
-    public Outcome visit(Command.SendMessages send) {
-      int firstOrdinal = ordinal;
-      ordinal += send.runs().size();
-      return sends.apply(entry, send, firstOrdinal);
-    }
+  private Outcome putTopic(LogEntryInfo entry, PutTopic put) {
+    return put.getAlter()
+        ? withLiteSweeps(
+            entry, topics.alter(entry, put), Topics.find(tables, put.getTopic()).stream())
+        : topics.create(entry, put);
+  }
 
-    @Override
-    public Outcome visit(Command.AdoptMessageIds adopt) {
-      int firstOrdinal = ordinal;
-      ordinal += adopt.ids().size();
-      return sends.adopt(entry, adopt, firstOrdinal);
-    }
+  private Outcome handOver(LogEntryInfo entry, HandOver handOver) {
+    var known = new RetryView(tables, handOver.getConsumerGroup());
+    return retries.handOver(
+        entry,
+        handOver,
+        offset -> known.of(handOver.getTopicId(), handOver.getQueue(), offset).isPresent());
+  }
 
-    @Override
-    public Outcome visit(Command.LocateSend locate) {
-      return sends.locate(entry, locate, ordinal++);
-    }
+  private Outcome seek(LogEntryInfo entry, SeekOffsets seek) {
+    var skips = new ResetSkips(tables, entry.timeMillis(), seek.getOffsetsList());
+    Outcome moved =
+        withLiteStart(entry, groups.seek(entry, seek, skips::count), seek.getConsumerGroup());
+    return retryDrops.afterReset(
+        entry, seek, withLiteSweeps(entry, moved, Topics.find(tables, seek.getTopic()).stream()));
+  }
 
-    @Override
-    public Outcome visit(Command.CreateTopic create) {
-      return topics.create(entry, create);
-    }
+  private Outcome trim(LogEntryInfo entry, TrimQueues trim) {
+    return withLiteSweeps(
+        entry,
+        retryDrops.afterTrim(
+            entry,
+            trim,
+            trims.apply(
+                entry, trim, one -> KeptMessages.sweep(tables, one.getTopicId(), one.getQueue()))),
+        trim.getTrimsList().stream()
+            .flatMap(one -> Topics.find(tables, one.getTopicId()).stream()));
+  }
 
-    @Override
-    public Outcome visit(Command.AlterTopic alter) {
-      return withLiteSweeps(
-          entry, topics.alter(entry, alter), Topics.find(tables, alter.topic()).stream());
-    }
-
-    @Override
-    public Outcome visit(Command.DeleteTopic delete) {
-      Optional<Topic> before = Topics.find(tables, delete.topic());
-      return retryDrops.afterDeletion(entry, before, topics.delete(entry, delete));
-    }
-
-    @Override
-    public Outcome visit(Command.BindNamespace bind) {
-      return NamespaceBindings.apply(tables, entry, bind);
-    }
-
-    @Override
-    public Outcome visit(Command.Guarded guarded) {
-      return Guards.check(tables, guarded.guard())
-          .map(rejected -> Outcome.of(rejected))
-          .orElseGet(() -> guarded.change().accept(this));
-    }
-
-    @Override
-    public Outcome visit(Command.PlaceTopic place) {
-      return placements.apply(entry, place);
-    }
-
-    @Override
-    public Outcome visit(Command.PutBrokerGroups put) {
-      return catalogue.put(entry, put);
-    }
-
-    @Override
-    public Outcome visit(Command.DrainBrokerGroup drain) {
-      return catalogue.drain(entry, drain);
-    }
-
-    @Override
-    public Outcome visit(Command.RemoveBrokerGroup remove) {
-      return catalogue.remove(entry, remove);
-    }
-
-    @Override
-    public Outcome visit(Command.PutAccess put) {
-      return access.put(put);
-    }
-
-    @Override
-    public Outcome visit(Command.SetLimits set) {
-      Outcome outcome = Capacities.set(tables, set);
-      messageIds.readLimit();
-      return outcome;
-    }
-
-    @Override
-    public Outcome visit(Command.EarlierQueuesConsumed consumed) {
-      return groups.earlierConsumed(consumed);
-    }
-
-    @Override
-    public Outcome visit(Command.AwaitMessageGroups await) {
-      return awaited.apply(entry, await);
-    }
-
-    @Override
-    public Outcome visit(Command.InheritSubscription inherit) {
-      return groups.inherit(entry, inherit);
-    }
-
-    @Override
-    public Outcome visit(Command.SubscriptionsInherited inherited) {
-      return addedQueues.inherited(inherited);
-    }
-
-    @Override
-    public Outcome visit(Command.CatalogueFollowed followed) {
-      return catalogue.followed(followed);
-    }
-
-    @Override
-    public Outcome visit(Command.CreateConsumerGroup create) {
-      return groups.create(entry, create);
-    }
-
-    @Override
-    public Outcome visit(Command.DeleteConsumerGroup delete) {
-      return groups.delete(entry, delete);
-    }
-
-    @Override
-    public Outcome visit(Command.CommitOffsets commit) {
-      return groups.commit(entry, commit);
-    }
-
-    @Override
-    public Outcome visit(Command.SetOffsets set) {
-      return retryMarks.commit(entry, set);
-    }
-
-    @Override
-    public Outcome visit(Command.MarkRetries mark) {
-      return retryMarks.mark(entry, mark);
-    }
-
-    @Override
-    public Outcome visit(Command.SetMemberFilters set) {
-      return MemberFilters.set(tables, entry, set);
-    }
-
-    @Override
-    public Outcome visit(Command.HandOver handOver) {
-      var known = new RetryView(tables, handOver.consumerGroup());
-      return retries.handOver(
-          entry,
-          handOver,
-          offset -> known.of(handOver.topicId(), handOver.queue(), offset).isPresent());
-    }
-
-    @Override
-    public Outcome visit(Command.LockQueues lock) {
-      return locks.lock(entry, lock);
-    }
-
-    @Override
-    public Outcome visit(Command.UnlockQueues unlock) {
-      return locks.unlock(unlock);
-    }
-
-    @Override
-    public Outcome visit(Command.SendBack back) {
-      return retries.sendBack(entry, back, ordinal++);
-    }
-
-    @Override
-    public Outcome visit(Command.OpenGroupTopic open) {
-      return retries.open(entry, open);
-    }
-
-    @Override
-    public Outcome visit(Command.ConvertConsumerGroup convert) {
-      return withLiteStart(entry, conversions.apply(entry, convert), convert.consumerGroup());
-    }
-
-    @Override
-    public Outcome visit(Command.SeekOffsets seek) {
-      var skips = new ResetSkips(tables, entry.timeMillis(), seek.offsets());
-      Outcome moved =
-          withLiteStart(entry, groups.seek(entry, seek, skips::count), seek.consumerGroup());
-      return retryDrops.afterReset(
-          entry, seek, withLiteSweeps(entry, moved, Topics.find(tables, seek.topic()).stream()));
-    }
-
-    @Override
-    public Outcome visit(Command.SubscribeGroup subscribe) {
-      Outcome outcome = groups.subscribe(entry, subscribe);
-      return FeatureLevels.allows(tables, Feature.MISSED_MESSAGES)
-          ? withLiteStart(entry, outcome, subscribe.consumerGroup())
-          : outcome;
-    }
-
-    @Override
-    public Outcome visit(Command.StartOffsets start) {
-      return groups.start(entry, start);
-    }
-
-    @Override
-    public Outcome visit(Command.NotePull note) {
-      return groups.notePull(entry, note);
-    }
-
-    @Override
-    public Outcome visit(Command.ImportOffsets imported) {
-      return groups.importOffsets(imported);
-    }
-
-    @Override
-    public Outcome visit(Command.ImportRetries imported) {
-      return groups.importInto(
-          imported.consumerGroup(),
-          imported.topic(),
-          (topic, group) -> importedRetries.add(entry, topic, group, imported));
-    }
-
-    @Override
-    public Outcome visit(Command.StartSubscription start) {
-      return groups.start(entry, start);
-    }
-
-    @Override
-    public Outcome visit(Command.SubscriptionAnnounced announced) {
-      return groups.announced(announced);
-    }
-
-    @Override
-    public Outcome visit(Command.EndSubscription end) {
-      return retryDrops.afterEnd(entry, end, groups.end(entry, end));
-    }
-
-    @Override
-    public Outcome visit(Command.PutDeadLetterSettings put) {
-      return deadLetterTopics.put(entry, put.settings());
-    }
-
-    @Override
-    public Outcome visit(Command.GrantLeases grant) {
-      return grants.apply(entry, grant);
-    }
-
-    @Override
-    public Outcome visit(Command.UpdateFilters update) {
-      return filters.update(entry, update);
-    }
-
-    @Override
-    public Outcome visit(Command.SubscribeNames subscribe) {
-      return liteSubscriptions.apply(entry, subscribe);
-    }
-
-    @Override
-    public Outcome visit(Command.AlterConsumerGroup alter) {
-      return groups.alter(entry, alter);
-    }
-
-    @Override
-    public Outcome visit(Command.AssignPops assign) {
-      return groups.assignPops(entry, assign);
-    }
-
-    @Override
-    public Outcome visit(Command.PauseConsumerGroup pause) {
-      return groups.pause(entry, pause);
-    }
-
-    @Override
-    public Outcome visit(Command.FinishDeadLetters finish) {
-      return finishedLetters.apply(entry, finish);
-    }
-
-    @Override
-    public Outcome visit(Command.SettleLeases settle) {
-      return settlements.apply(entry, settle);
-    }
-
-    @Override
-    public Outcome visit(Command.RecallMessage recall) {
-      return held.recall(recall);
-    }
-
-    @Override
-    public Outcome visit(Command.EndTransaction end) {
-      return held.end(entry, end);
-    }
-
-    @Override
-    public Outcome visit(Command.HeardChecks heard) {
-      return held.heard(entry, heard);
-    }
-
-    @Override
-    public Outcome visit(Command.HeldForwarded forwarded) {
-      return held.forwarded(forwarded);
-    }
-
-    @Override
-    public Outcome visit(Command.AdvanceTime advance) {
-      return advanceTime(entry);
-    }
-
-    @Override
-    public Outcome visit(Command.FollowClocks follow) {
-      Outcome outcome = TimelineRow.follow(tables, entry, follow);
-      leastMillis = Math.max(leastMillis, TimelineRow.read(tables).reachedMillis());
-      return outcome;
-    }
-
-    @Override
-    public Outcome visit(Command.ConfirmTime confirm) {
-      return TimelineRow.confirm(tables, entry);
-    }
-
-    @Override
-    public Outcome visit(Command.RelocateBodies relocate) {
-      return relocations.apply(entry, relocate);
-    }
-
-    @Override
-    public Outcome visit(Command.TrimQueues trim) {
-      return withLiteSweeps(
-          entry,
-          retryDrops.afterTrim(
-              entry,
-              trim,
-              trims.apply(
-                  entry, trim, one -> KeptMessages.sweep(tables, one.topicId(), one.queue()))),
-          trim.trims().stream().flatMap(one -> Topics.find(tables, one.topicId()).stream()));
-    }
-
-    @Override
-    public Outcome visit(Command.Membership change) {
-      return members.apply(change);
-    }
-
-    @Override
-    public Outcome visit(Command.RaiseLevel raise) {
-      boolean deletedBefore = FeatureLevels.allows(tables, Feature.DELETED_LITE_MESSAGES);
-      Outcome outcome = levels.raise(entry, raise);
-      messageIds.readLimit();
-      // Names that have expired at a lower level have left their messages.
-      return !deletedBefore && FeatureLevels.allows(tables, Feature.DELETED_LITE_MESSAGES)
-          ? withLiteSweeps(entry, outcome, Topics.all(tables).stream())
-          : outcome;
-    }
+  private Outcome raise(LogEntryInfo entry, RaiseFeatureLevel raise) {
+    boolean deletedBefore = FeatureLevels.allows(tables, Feature.DELETED_LITE_MESSAGES);
+    Outcome outcome = levels.raise(entry, raise);
+    messageIds.readLimit();
+    // Names that have expired at a lower level have left their messages.
+    return !deletedBefore && FeatureLevels.allows(tables, Feature.DELETED_LITE_MESSAGES)
+        ? withLiteSweeps(entry, outcome, Topics.all(tables).stream())
+        : outcome;
   }
 
   /** Lets the counts of a group that selects names follow a command that sets where it starts. */

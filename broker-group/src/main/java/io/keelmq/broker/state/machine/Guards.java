@@ -1,28 +1,31 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.model.Guard;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.v1.log.Guarded;
 import java.util.Optional;
 
-/** Compares the ids of topics and consumer groups with a {@link Guard}. Stateless. */
+/**
+ * Compares the ids of topics and consumer groups with those that a {@link Guarded} change allows.
+ * Stateless.
+ */
 final class Guards {
 
   private Guards() {}
 
   /** A name that does not exist passes, because the change itself reports that. */
-  static Optional<Reply.Rejected> check(TableReads tables, Guard guard) {
-    return Topics.find(tables, guard.topic())
-        .filter(topic -> topic.id() >= guard.nextId())
-        .map(topic -> "topic " + guard.topic())
+  static Optional<Reply.Rejected> check(TableReads tables, Guarded guard) {
+    return Topics.find(tables, guard.getTopic())
+        .filter(topic -> topic.id() >= guard.getNextId())
+        .map(topic -> "topic " + guard.getTopic())
         .or(
             () ->
-                ConsumerGroups.find(tables, guard.consumerGroup())
-                    .filter(group -> group.id() >= guard.nextId())
-                    .map(group -> "consumer group " + guard.consumerGroup()))
+                ConsumerGroups.find(tables, guard.getConsumerGroup())
+                    .filter(group -> group.id() >= guard.getNextId())
+                    .map(group -> "consumer group " + guard.getConsumerGroup()))
         .map(
             subject ->
                 new Reply.Rejected(

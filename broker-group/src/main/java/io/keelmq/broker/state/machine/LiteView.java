@@ -2,8 +2,9 @@ package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.leases.LiteProgress;
 import io.keelmq.broker.state.leases.LiteSubscriptions;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.rows.LiteIndex;
@@ -12,6 +13,8 @@ import io.keelmq.broker.state.rows.LiteRows.EntryRow;
 import io.keelmq.broker.state.rows.LiteRows.NameRow;
 import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.GrantLeases;
 import java.util.List;
 import java.util.Optional;
 
@@ -99,12 +102,12 @@ public final class LiteView {
     return LiteSubscriptions.names(tables, at(groupId), clientId, prefix, after, limit);
   }
 
-  /** What {@link Command.FromNames} can lease of a name, up to a limit; empty if nothing. */
-  public Optional<Command.Candidates> next(long groupId, String name, int limit) {
+  /** What {@link GrantLeases} can lease of a name, up to a limit; empty if nothing. */
+  public Optional<Candidates> next(long groupId, String name, int limit) {
     return index
         .name(name)
-        .map(row -> new Command.Candidates(row.id(), progress(groupId).next(row, limit)))
-        .filter(next -> !next.offsets().isEmpty());
+        .map(row -> Commands.candidates(row.id(), progress(groupId).next(row, limit)))
+        .filter(next -> OffsetSet.sizeOf(next.getOffsets()) > 0);
   }
 
   /** How many deliveries of these next messages went unanswered. */

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.machine;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
@@ -14,6 +13,12 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.AnnounceReplica;
+import io.keelmq.v1.log.JoinReplica;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.RecordMembers;
+import io.keelmq.v1.log.ReplicaLeft;
+import io.keelmq.v1.log.ReplicaVotes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -145,57 +150,52 @@ public final class Members {
     return tables.get(Table.CATALOG, Keys.member(node)).map(row -> read(node, row));
   }
 
-  Outcome apply(Command.Membership command) {
-    if (command instanceof Command.RecordMembers record) {
-      return record(record);
-    } else if (command instanceof Command.JoinReplica join) {
-      return join(join);
-    } else if (command instanceof Command.AnnounceReplica announce) {
-      return announce(announce);
-    } else if (command instanceof Command.PromoteReplica promote) {
-      return promote(promote.node());
-    } else if (command instanceof Command.DemoteReplica demote) {
-      return demote(demote.node());
-    } else if (command instanceof Command.RetireReplica retire) {
-      return retire(retire.node());
-    } else if (command instanceof Command.ReplicaVotes votes) {
-      return votes(votes);
-    } else if (command instanceof Command.ReplicaLeft left) {
-      return left(left);
-    }
-    throw new IllegalStateException("no rule for " + command.getClass());
+  Outcome apply(LogCommand command) {
+    return switch (command.getCommandCase()) {
+      case RECORD_MEMBERS -> record(command.getRecordMembers());
+      case JOIN_REPLICA -> join(command.getJoinReplica());
+      case ANNOUNCE_REPLICA -> announce(command.getAnnounceReplica());
+      case PROMOTE_REPLICA -> promote(command.getPromoteReplica().getNode());
+      case DEMOTE_REPLICA -> demote(command.getDemoteReplica().getNode());
+      case RETIRE_REPLICA -> retire(command.getRetireReplica().getNode());
+      case REPLICA_VOTES -> votes(command.getReplicaVotes());
+      case REPLICA_LEFT -> left(command.getReplicaLeft());
+      default ->
+          throw new IllegalArgumentException(command.getCommandCase() + " changes no member");
+    };
   }
 
-  private Outcome record(Command.RecordMembers command) {
+  private Outcome record(RecordMembers command) {
     if (!all(tables).isEmpty()) {
       return Outcome.of(new Reply.Done());
     }
-    if (command.founders().isEmpty() || command.founders().size() > Limits.MAX_MEMBERS) {
+    if (command.getFoundersList().isEmpty() || command.getFoundersCount() > Limits.MAX_MEMBERS) {
       return Outcome.rejected(
           Rejection.INVALID,
-          command.founders().size() + " members: expected 1 to " + Limits.MAX_MEMBERS);
+          command.getFoundersCount() + " members: expected 1 to " + Limits.MAX_MEMBERS);
     }
     int highest = 0;
-    for (var founder : command.founders()) {
-      Optional<Outcome> flaw = flaw(founder.node(), founder.raftAddress(), founder.clientAddress());
+    for (var founder : command.getFoundersList()) {
+      Optional<Outcome> flaw =
+          flaw(founder.getNode(), founder.getRaftAddress(), founder.getClientAddress());
       if (flaw.isPresent()) {
         return flaw.get();
       }
-      if (founder.incarnation() < Limits.LEAST_INCARNATION) {
+      if (founder.getIncarnation() < Limits.LEAST_INCARNATION) {
         return Outcome.rejected(
             Rejection.INVALID,
             "incarnation %d of %s: expected %d or more"
-                .formatted(founder.incarnation(), founder.node(), Limits.LEAST_INCARNATION));
+                .formatted(founder.getIncarnation(), founder.getNode(), Limits.LEAST_INCARNATION));
       }
-      highest = Math.max(highest, founder.incarnation());
+      highest = Math.max(highest, founder.getIncarnation());
     }
-    for (var founder : command.founders()) {
+    for (var founder : command.getFoundersList()) {
       put(
           new MemberRecord(
-              founder.node(),
-              founder.raftAddress(),
-              founder.clientAddress(),
-              founder.incarnation(),
+              founder.getNode(),
+              founder.getRaftAddress(),
+              founder.getClientAddress(),
+              founder.getIncarnation(),
               0,
               0,
               false,
@@ -205,25 +205,26 @@ public final class Members {
     return changed();
   }
 
-  private Outcome join(Command.JoinReplica command) {
-    Optional<MemberRecord> found = find(tables, command.node());
+  private Outcome join(JoinReplica command) {
+    Optional<MemberRecord> found = find(tables, command.getNode());
     if (found.isEmpty()) {
-      return noMember(command.node());
+      return noMember(command.getNode());
     }
     MemberRecord memberRecord = found.get();
     if (memberRecord.leaving()) {
-      return refused(command.node() + " is being removed: add it again when it is gone");
+      return refused(command.getNode() + " is being removed: add it again when it is gone");
     }
-    if (!memberRecord.raftAddress().equals(command.raftAddress())) {
+    if (!memberRecord.raftAddress().equals(command.getRaftAddress())) {
       return refused(
           "%s has raft address %s in the group and comes with %s: a replica cannot move, remove it and add it anew"
-              .formatted(command.node(), memberRecord.raftAddress(), command.raftAddress()));
+              .formatted(command.getNode(), memberRecord.raftAddress(), command.getRaftAddress()));
     }
-    Optional<Outcome> flaw = flaw(command.node(), command.raftAddress(), command.clientAddress());
+    Optional<Outcome> flaw =
+        flaw(command.getNode(), command.getRaftAddress(), command.getClientAddress());
     if (flaw.isPresent()) {
       return flaw.get();
     }
-    if (memberRecord.joining() != 0 && memberRecord.bootId() == command.bootId()) {
+    if (memberRecord.joining() != 0 && memberRecord.bootId() == command.getBootId()) {
       return Outcome.of(new Reply.Done());
     }
     long next = Rows.int64(tables.get(Table.CATALOG, Keys.incarnation()), 0) + 1;
@@ -231,43 +232,44 @@ public final class Members {
       return refused("all incarnations up to " + Integer.MAX_VALUE + " are used");
     }
     tables.put(Table.CATALOG, Keys.incarnation(), Rows.int64(next));
-    put(memberRecord.withJoining(command.clientAddress(), (int) next, command.bootId()));
+    put(memberRecord.withJoining(command.getClientAddress(), (int) next, command.getBootId()));
     return changed();
   }
 
-  private Outcome announce(Command.AnnounceReplica command) {
-    Optional<Outcome> flaw = flaw(command.node(), command.raftAddress(), command.clientAddress());
+  private Outcome announce(AnnounceReplica command) {
+    Optional<Outcome> flaw =
+        flaw(command.getNode(), command.getRaftAddress(), command.getClientAddress());
     if (flaw.isPresent()) {
       return flaw.get();
     }
     List<MemberRecord> memberRecords = all(tables);
     var announced =
         new MemberRecord(
-            command.node(),
-            command.raftAddress(),
-            command.clientAddress(),
+            command.getNode(),
+            command.getRaftAddress(),
+            command.getClientAddress(),
             0,
             0,
             0,
-            command.staysLearner(),
+            command.getStaysLearner(),
             false);
-    Optional<MemberRecord> found = find(tables, command.node());
+    Optional<MemberRecord> found = find(tables, command.getNode());
     if (found.isPresent() && !found.get().equals(announced)) {
       return refused(
           found
               .get()
               .underWay()
-              .orElse(command.node() + " is a member already, at " + found.get().raftAddress()));
+              .orElse(command.getNode() + " is a member already, at " + found.get().raftAddress()));
     }
     for (MemberRecord memberRecord : memberRecords) {
-      if (!memberRecord.node().equals(command.node())
-          && memberRecord.raftAddress().equals(command.raftAddress())) {
+      if (!memberRecord.node().equals(command.getNode())
+          && memberRecord.raftAddress().equals(command.getRaftAddress())) {
         return refused(
             "raft address %s is that of member %s"
                 .formatted(memberRecord.raftAddress(), memberRecord.node()));
       }
     }
-    Optional<Outcome> running = otherUnderWay(memberRecords, command.node());
+    Optional<Outcome> running = otherUnderWay(memberRecords, command.getNode());
     if (running.isPresent()) {
       return running.get();
     }
@@ -352,20 +354,20 @@ public final class Members {
     return changed();
   }
 
-  private Outcome votes(Command.ReplicaVotes command) {
-    Optional<MemberRecord> found = find(tables, command.node());
-    if (found.isEmpty() || found.get().joining() != command.incarnation()) {
+  private Outcome votes(ReplicaVotes command) {
+    Optional<MemberRecord> found = find(tables, command.getNode());
+    if (found.isEmpty() || found.get().joining() != command.getIncarnation()) {
       // A repeat, or superseded by a newer incarnation.
       return Outcome.of(new Reply.Done());
     }
-    put(found.get().withVoting(command.incarnation()));
+    put(found.get().withVoting(command.getIncarnation()));
     return changed();
   }
 
-  private Outcome left(Command.ReplicaLeft command) {
-    Optional<MemberRecord> found = find(tables, command.node());
+  private Outcome left(ReplicaLeft command) {
+    Optional<MemberRecord> found = find(tables, command.getNode());
     if (found.isPresent() && found.get().leaving()) {
-      tables.delete(Table.CATALOG, Keys.member(command.node()));
+      tables.delete(Table.CATALOG, Keys.member(command.getNode()));
       return changed();
     }
     if (found.isPresent() && found.get().demoted()) {
@@ -373,8 +375,8 @@ public final class Members {
       return changed();
     }
     if (found.isEmpty()
-        || command.incarnation() == 0
-        || found.get().joining() != command.incarnation()) {
+        || command.getIncarnation() == 0
+        || found.get().joining() != command.getIncarnation()) {
       return Outcome.of(new Reply.Done());
     }
     put(found.get().withJoining(found.get().clientAddress(), 0, 0));

@@ -6,7 +6,6 @@ import io.keelmq.broker.state.leases.LeaseQueries;
 import io.keelmq.broker.state.leases.LiteSubscriptions;
 import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -14,7 +13,6 @@ import io.keelmq.broker.state.model.DeadLetterSettings;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.FilterText;
-import io.keelmq.broker.state.model.Guard;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
@@ -82,6 +80,16 @@ import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.v1.log.AdvanceTime;
+import io.keelmq.v1.log.AssignPops;
+import io.keelmq.v1.log.ConvertConsumerGroup;
+import io.keelmq.v1.log.Guarded;
+import io.keelmq.v1.log.HeardCheck;
+import io.keelmq.v1.log.LockChange;
+import io.keelmq.v1.log.PutAccess;
+import io.keelmq.v1.log.SetMemberFilters;
+import io.keelmq.v1.log.SetOffsets;
+import io.keelmq.v1.log.SubscriptionsInherited;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -174,7 +182,7 @@ public final class StateView {
   }
 
   /** Why the state machine would reject a change with this guard; empty if it would not. */
-  public Optional<Reply.Rejected> check(Guard guard) {
+  public Optional<Reply.Rejected> check(Guarded guard) {
     return Guards.check(tables, guard);
   }
 
@@ -351,7 +359,7 @@ public final class StateView {
   }
 
   /** Whether a command would change the member filters at this log time, or be rejected. */
-  public boolean isChangedBy(Command.SetMemberFilters command, long nowMillis) {
+  public boolean isChangedBy(SetMemberFilters command, long nowMillis) {
     return MemberFilters.isChange(tables, command, nowMillis);
   }
 
@@ -489,14 +497,12 @@ public final class StateView {
         .orElse(OptionalLong.empty());
   }
 
-  /**
-   * The rejection that {@link Command.SetOffsets} gets because the group uses leases, if it does.
-   */
+  /** The rejection that {@link SetOffsets} gets because the group uses leases, if it does. */
   public Optional<Reply.Rejected> refusesOffsets(String consumerGroup) {
     return ConsumerGroups.refusesOffsets(tables, consumerGroup);
   }
 
-  /** See {@link Command.AssignPops}. */
+  /** See {@link AssignPops}. */
   public boolean assignsPops(String consumerGroup) {
     return ConsumerGroups.find(tables, consumerGroup).filter(row -> row.assignsPops()).isPresent();
   }
@@ -516,7 +522,7 @@ public final class StateView {
     return Conversions.topics(tables, group);
   }
 
-  /** Why {@link Command.ConvertConsumerGroup} would be rejected; empty if nothing prevents it. */
+  /** Why {@link ConvertConsumerGroup} would be rejected; empty if nothing prevents it. */
   public Optional<String> conversionObstacle(ConsumerGroup group, ConsumerGroupSettings wanted) {
     return Conversions.obstacle(tables, group, wanted);
   }
@@ -547,7 +553,7 @@ public final class StateView {
 
   /**
    * The lowest queue that this broker group got without knowing all consumer groups of the topic.
-   * Empty after {@link Command.SubscriptionsInherited}.
+   * Empty after {@link SubscriptionsInherited}.
    */
   public OptionalInt inheritsFrom(long topicId) {
     return AddedQueues.inheritsFrom(tables, topicId);
@@ -765,13 +771,14 @@ public final class StateView {
   }
 
   /** Whether a report that a producer received this check would change nothing. */
-  public boolean isOldNews(Command.HeardCheck check) {
+  public boolean isOldNews(HeardCheck check) {
     // Read before the row: if the row is missing, the entry that stores it may not have been
     // applied yet.
     long applied = applied().index();
-    return HeldMessages.find(tables, check.topicId(), check.held())
-        .map(row -> !row.half() || row.checks().isPast(check.check()))
-        .orElse(applied >= check.held().logIndex());
+    HeldId id = HeldId.of(check.getHeld());
+    return HeldMessages.find(tables, check.getTopicId(), id)
+        .map(row -> !row.half() || row.checks().isPast(check.getCheck()))
+        .orElse(applied >= id.logIndex());
   }
 
   public Optional<HeldRun> held(long topicId, HeldId id) {
@@ -819,7 +826,7 @@ public final class StateView {
     return digests;
   }
 
-  /** The log time at which the next {@link Command.AdvanceTime} has something to do. */
+  /** The log time at which the next {@link AdvanceTime} has something to do. */
   public OptionalLong nextDueMillis() {
     return Deadlines.earliest(tables);
   }
@@ -839,7 +846,7 @@ public final class StateView {
   }
 
   /** See {@link QueueLocks#refusesNew}. */
-  public Optional<Reply.Rejected> refusesNewLock(Command.LockQueues wanted) {
+  public Optional<Reply.Rejected> refusesNewLock(LockChange wanted) {
     return QueueLocks.refusesNew(tables, wanted);
   }
 
@@ -848,7 +855,7 @@ public final class StateView {
     return AccessRows.version(tables);
   }
 
-  /** The values of {@link Command.PutAccess}. */
+  /** The values of {@link PutAccess}. */
   public List<byte[]> accessRows() {
     return AccessRows.all(tables);
   }

@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.model;
 
+import io.keelmq.v1.log.AlterConsumerGroup;
+import io.keelmq.v1.log.PutConsumerGroup;
 import java.util.List;
 import java.util.Optional;
 
@@ -70,15 +72,45 @@ public record ConsumerGroupSettings(
     return new ConsumerGroupSettings(ConsumptionKind.LEASE, true, DEFAULT_MAX_ATTEMPTS, false);
   }
 
-  public ConsumerGroupSettings with(Command.AlterConsumerGroup change) {
+  public static ConsumerGroupSettings of(PutConsumerGroup put) {
+    return new ConsumerGroupSettings(
+        ConsumptionKind.ofCode(put.getKindValue()),
+        put.getFifo(),
+        put.getMaxAttempts() == 0 ? DEFAULT_MAX_ATTEMPTS : put.getMaxAttempts(),
+        put.getFromLatest(),
+        put.hasFilterKeepMillis() ? put.getFilterKeepMillis() : DEFAULT_FILTER_KEEP_MILLIS,
+        put.getRetryDelaysMillisList(),
+        put.hasLite() ? Optional.of(LiteBinding.of(put.getLite())) : Optional.empty());
+  }
+
+  /**
+   * The creation of a consumer group with these settings. It omits those that have their default.
+   */
+  public PutConsumerGroup toProto(String consumerGroup) {
+    var put =
+        PutConsumerGroup.newBuilder()
+            .setConsumerGroup(consumerGroup)
+            .setKindValue(kind.code())
+            .setFifo(fifo)
+            .setMaxAttempts(maxAttempts == DEFAULT_MAX_ATTEMPTS ? 0 : maxAttempts)
+            .setFromLatest(fromLatest)
+            .addAllRetryDelaysMillis(retryDelaysMillis);
+    if (filterKeepMillis != DEFAULT_FILTER_KEEP_MILLIS) {
+      put.setFilterKeepMillis(filterKeepMillis);
+    }
+    lite.map(LiteBinding::toProto).ifPresent(put::setLite);
+    return put.build();
+  }
+
+  public ConsumerGroupSettings with(AlterConsumerGroup change) {
     return new ConsumerGroupSettings(
         kind,
         fifo,
-        change.maxAttempts().orElse(maxAttempts),
+        change.hasMaxAttempts() ? change.getMaxAttempts() : maxAttempts,
         fromLatest,
-        change.filterKeepMillis().orElse(filterKeepMillis),
-        change.retryDelaysMillis().orElse(retryDelaysMillis),
-        change.lite().or(() -> lite));
+        change.getKeepsFilterTime() ? filterKeepMillis : change.getFilterKeepMillis(),
+        change.getSetsRetryDelays() ? change.getRetryDelaysMillisList() : retryDelaysMillis,
+        change.hasLite() ? Optional.of(LiteBinding.of(change.getLite())) : lite);
   }
 
   /** These settings for a FIFO group of kind lease with a binding. */

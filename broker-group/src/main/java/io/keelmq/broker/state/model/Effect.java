@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.model;
 
+import io.keelmq.v1.log.AdvanceTime;
+
 /** A notification that follows from a command, sent after its rows are written. Immutable. */
 public sealed interface Effect {
 
@@ -98,7 +100,7 @@ public sealed interface Effect {
 
   /**
    * A deadline is due at this log time (milliseconds since 1970). The leader then proposes {@link
-   * Command.AdvanceTime}.
+   * AdvanceTime}.
    */
   record DueAt(long timeMillis) implements Effect {}
 

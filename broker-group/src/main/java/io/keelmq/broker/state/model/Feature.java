@@ -2,8 +2,8 @@ package io.keelmq.broker.state.model;
 
 /**
  * A change of what the log or the rows may contain, which replicas of earlier versions do not
- * understand. The proposer checks {@link Features#allows} before it uses a feature. A command that
- * uses one declares it by {@link Command#neededLevel}.
+ * understand. The proposer checks {@link Features#allows} before it uses a feature. {@link
+ * CommandLevels} says which features a command uses.
  *
  * <p>Level 1 covers everything from before feature levels. When a version with a level has been
  * released, nothing is added to that level.

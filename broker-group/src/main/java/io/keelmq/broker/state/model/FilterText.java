@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.model;
 
+import io.keelmq.v1.log.UpdateFilters;
+import java.util.List;
+
 /**
  * The text of a filter, as the consumer wrote it. Consumers with the same text have the same
  * filter. Immutable.
@@ -34,5 +37,21 @@ public record FilterText(Kind kind, String expression) {
       }
       throw new IllegalArgumentException("filter kind " + code + ": expected 1 or 2");
     }
+  }
+
+  /**
+   * @throws IllegalArgumentException if the kind of a filter is unknown
+   */
+  public static List<FilterText> allOf(List<UpdateFilters.Filter> filters) {
+    return filters.stream()
+        .map(filter -> new FilterText(Kind.ofCode(filter.getKindValue()), filter.getExpression()))
+        .toList();
+  }
+
+  public UpdateFilters.Filter toProto() {
+    return UpdateFilters.Filter.newBuilder()
+        .setKindValue(kind.code())
+        .setExpression(expression)
+        .build();
   }
 }

@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.model;
 
+import io.keelmq.v1.TopicGrowth;
+
 /**
  * A spread topic got more heads, so the repeat of an earlier send may select another broker group.
  *
@@ -10,5 +12,13 @@ public record Growth(int headsBefore, long timeMillis) {
   /** Whether the ids of sends from before the growth may still be known. */
   public boolean isRecent(long nowMillis) {
     return nowMillis - timeMillis < Limits.MESSAGE_ID_MILLIS;
+  }
+
+  public static Growth of(TopicGrowth growth) {
+    return new Growth(growth.getHeadsBefore(), growth.getTimeMillis());
+  }
+
+  public TopicGrowth toProto() {
+    return TopicGrowth.newBuilder().setHeadsBefore(headsBefore).setTimeMillis(timeMillis).build();
   }
 }

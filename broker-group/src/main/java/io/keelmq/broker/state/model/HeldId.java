@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.model;
 
+import io.keelmq.v1.log.LogHeldId;
 import java.util.Optional;
 
 /**
@@ -9,6 +10,14 @@ import java.util.Optional;
  * @param position in bytes from the start of the entry
  */
 public record HeldId(long logIndex, int position) {
+
+  public static HeldId of(LogHeldId id) {
+    return new HeldId(id.getLogIndex(), id.getPosition());
+  }
+
+  public LogHeldId toProto() {
+    return LogHeldId.newBuilder().setLogIndex(logIndex).setPosition(position).build();
+  }
 
   /** Parses the text that clients get, which is that of {@link #toString}. */
   public static Optional<HeldId> parse(String text) {

@@ -1,5 +1,16 @@
 package io.keelmq.broker.state.model;
 
+import io.keelmq.v1.log.AdoptMessageIds;
+import io.keelmq.v1.log.AdvanceTime;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.HandOver;
+import io.keelmq.v1.log.HeardChecks;
+import io.keelmq.v1.log.MarkRetries;
+import io.keelmq.v1.log.RelocateBodies;
+import io.keelmq.v1.log.SettleLeases;
+import io.keelmq.v1.log.TrimQueues;
+import io.keelmq.v1.log.UpdateFilters;
+
 /**
  * The fixed limits of the state machine. All replicas must have the same limits: changing one
  * changes the behaviour of the state machine and needs a feature level. {@link Capacity} has those
@@ -71,7 +82,7 @@ public final class Limits {
 
   public static final long PRODUCER_IDLE_MILLIS = 24 * 3_600_000L;
 
-  /** The maximum number of ids in one {@link Command.AdoptMessageIds}. */
+  /** The maximum number of ids in one {@link AdoptMessageIds}. */
   public static final int MAX_ADOPTED_IDS = 2_048;
 
   public static final long MESSAGE_ID_MILLIS = 600_000L;
@@ -102,7 +113,16 @@ public final class Limits {
 
   static final int CHECK_DOUBLINGS = 5;
 
-  /** The maximum number of transaction checks in one {@link Command.HeardChecks}. */
+  /** The maximum number of offsets in one {@link MarkRetries}. */
+  public static final int MAX_MARKED_RETRIES = 256;
+
+  /** The maximum number of messages in one {@link HandOver}. */
+  public static final int MAX_HANDED_OVER = 256;
+
+  /** The maximum length of the explanation in a {@link HandOver}. */
+  public static final int MAX_OBSTACLE_CHARS = 200;
+
+  /** The maximum number of transaction checks in one {@link HeardChecks}. */
   public static final int MAX_HEARD_CHECKS = 256;
 
   /** Due runs of a sealed queue that are forwarded together. */
@@ -133,18 +153,16 @@ public final class Limits {
   public static final int MAX_ATTEMPTS = 1_000;
   public static final int MAX_ATTEMPT_ID = 128;
 
-  /** The maximum number of messages that one {@link Command.GrantLeases} leases. */
+  /** The maximum number of messages that one {@link GrantLeases} leases. */
   public static final int MAX_GRANT_MESSAGES = 1_024;
 
-  /**
-   * The maximum number of grants, candidates and waits in one {@link Command.GrantLeases} together.
-   */
+  /** The maximum number of grants, candidates and waits in one {@link GrantLeases} together. */
   public static final int MAX_GRANT_PARTS = 256;
 
   /** The maximum number of offsets by which one grant moves the cursor. */
   public static final int MAX_GRANT_SPAN = 65_536;
 
-  /** The maximum number of settlements in one {@link Command.SettleLeases}. */
+  /** The maximum number of settlements in one {@link SettleLeases}. */
   public static final int MAX_SETTLEMENTS = 256;
 
   /**
@@ -184,10 +202,7 @@ public final class Limits {
    */
   public static final int UNCLAIMED_JOIN_PART = 8;
 
-  /**
-   * The maximum number of messages that one {@link Command.GrantLeases} lets wait for other
-   * filters.
-   */
+  /** The maximum number of messages that one {@link GrantLeases} lets wait for other filters. */
   public static final int MAX_GRANT_WAITING = 8_192;
 
   /** The maximum number of different filters that a consumer group has at one topic. */
@@ -196,7 +211,7 @@ public final class Limits {
   /** The maximum length of a filter, in characters. */
   public static final int MAX_FILTER_EXPRESSION = 16_384;
 
-  /** The maximum number of filters in one {@link Command.UpdateFilters}. */
+  /** The maximum number of filters in one {@link UpdateFilters}. */
   public static final int MAX_FILTER_CHANGES = 3 * MAX_FILTERS_PER_GROUP;
 
   /** Thirty days: the longest time that a filter is kept after its last client has left. */
@@ -282,22 +297,22 @@ public final class Limits {
   /** Characters of the error that a dead letter keeps. */
   public static final int MAX_ERROR = 200;
 
-  /** The maximum number of rows in one {@link Command.RelocateBodies}. */
+  /** The maximum number of rows in one {@link RelocateBodies}. */
   public static final int MAX_RELOCATED_ROWS = 512;
 
-  /** The maximum number of queues in one {@link Command.TrimQueues}. */
+  /** The maximum number of queues in one {@link TrimQueues}. */
   public static final int MAX_TRIMS = 256;
 
   /** The maximum number of rows that one command reads or changes when it deletes old rows. */
   public static final int SWEEP_ROWS = 400;
 
   /**
-   * An {@link Command.AdvanceTime} that has changed more rows than this for one line of deadlines
-   * starts no further one of it.
+   * An {@link AdvanceTime} that has changed more rows than this for one line of deadlines starts no
+   * further one of it.
    */
   public static final int STEP_ROWS = 600;
 
-  /** The maximum number of deadlines of a line that one {@link Command.AdvanceTime} processes. */
+  /** The maximum number of deadlines of a line that one {@link AdvanceTime} processes. */
   public static final int DEADLINES_PER_STEP = 300;
 
   /** The timers that a topic may fire in its turn, however many other deadlines are due. */

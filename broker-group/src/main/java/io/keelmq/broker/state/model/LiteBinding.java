@@ -25,4 +25,25 @@ public record LiteBinding(
   public static LiteBinding to(String topic) {
     return new LiteBinding(topic, false, false, DEFAULT_CLIENT_QUOTA, false, false);
   }
+
+  public static LiteBinding of(io.keelmq.v1.LiteBinding binding) {
+    return new LiteBinding(
+        binding.getTopic(),
+        binding.getExclusive(),
+        binding.getWildcard(),
+        binding.getClientQuota() == 0 ? DEFAULT_CLIENT_QUOTA : binding.getClientQuota(),
+        binding.getRewindOnTakeover(),
+        binding.getRewindOnUnsubscribe());
+  }
+
+  public io.keelmq.v1.LiteBinding toProto() {
+    return io.keelmq.v1.LiteBinding.newBuilder()
+        .setTopic(topic)
+        .setExclusive(exclusive)
+        .setWildcard(wildcard)
+        .setClientQuota(clientQuota)
+        .setRewindOnTakeover(rewindOnTakeover)
+        .setRewindOnUnsubscribe(rewindOnUnsubscribe)
+        .build();
+  }
 }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.model;
 
+import io.keelmq.v1.log.LogOffsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -40,6 +41,30 @@ public final class OffsetSet {
       set.add(offset, offset + 1);
     }
     return set.build();
+  }
+
+  /**
+   * The offsets of a command. The state machine checks their number.
+   *
+   * @throws IllegalArgumentException if they are not ascending ranges
+   */
+  public static OffsetSet of(LogOffsets offsets) {
+    return offsets.getGapsAndCountsCount() == 0
+        ? EMPTY
+        : ofGapsAndCounts(offsets.getGapsAndCountsList(), Integer.MAX_VALUE);
+  }
+
+  /** The number of valid offsets of a command, without building their set. */
+  public static long sizeOf(LogOffsets offsets) {
+    long size = 0;
+    for (int i = 1; i < offsets.getGapsAndCountsCount(); i += 2) {
+      size += offsets.getGapsAndCounts(i);
+    }
+    return size;
+  }
+
+  public LogOffsets toProto() {
+    return LogOffsets.newBuilder().addAllGapsAndCounts(gapsAndCounts()).build();
   }
 
   public boolean isEmpty() {

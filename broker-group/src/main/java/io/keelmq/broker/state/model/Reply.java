@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.model;
 
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.LockChange;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.List;
 import java.util.Optional;
 
@@ -48,7 +51,7 @@ public sealed interface Reply {
    */
   record Lease(LeaseId id, int grant, OffsetSet offsets, int attempt, long deadlineMillis) {}
 
-  /** The leases of a {@link Command.GrantLeases}, in the order of its candidates. */
+  /** The leases of a {@link GrantLeases}, in the order of its candidates. */
   record Leased(List<Lease> leases) implements Reply {
 
     public Leased {
@@ -65,7 +68,7 @@ public sealed interface Reply {
    */
   record SettledPart(int messages, Optional<LeaseId> lease, long deadlineMillis) {}
 
-  /** The result of each settlement of a {@link Command.SettleLeases}. */
+  /** The result of each settlement of a {@link SettleLeases}. */
   record Settled(List<SettledPart> parts) implements Reply {
 
     public Settled {
@@ -73,7 +76,7 @@ public sealed interface Reply {
     }
   }
 
-  /** The queues that the owner of a {@link Command.LockQueues} has locked, ascending. */
+  /** The queues that the owner of a {@link LockChange} has locked, ascending. */
   record Locked(List<Integer> queues) implements Reply {
     public Locked {
       queues = List.copyOf(queues);

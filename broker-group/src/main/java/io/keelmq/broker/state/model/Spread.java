@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.model;
 
+import io.keelmq.v1.log.PlaceTopic;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -129,6 +130,55 @@ public record Spread(
     List<Integer> homes =
         IntStream.rangeClosed(0, queue).map(other -> other == queue ? 0 : -1).boxed().toList();
     return new Spread(0, List.of(group), homes, List.of(queue), 0);
+  }
+
+  /**
+   * @param brokerGroup name of the broker group that gets the copy
+   */
+  public static Spread of(io.keelmq.v1.Spread spread, String brokerGroup) {
+    return of(spread, spread.getGroupsList().indexOf(brokerGroup));
+  }
+
+  public static Spread of(PlaceTopic place) {
+    return of(place.getSpread(), place.getSelf());
+  }
+
+  private static Spread of(io.keelmq.v1.Spread spread, int self) {
+    return new Spread(
+        spread.getVersion(),
+        spread.getGroupsList(),
+        spread.getHomesList(),
+        spread.getHeadsList(),
+        self,
+        new Moves(
+            spread.getFollowsList(),
+            spread.getTargetsList(),
+            spread.hasOpening() ? spread.getOpening() : -1,
+            spread.getWasWhole(),
+            spread.getStartsList()));
+  }
+
+  /** Begins the command that places a topic with this spread. */
+  public PlaceTopic.Builder newPlacement() {
+    return PlaceTopic.newBuilder().setSpread(toProto()).setSelf(self);
+  }
+
+  /** The message does not contain {@link #self}. */
+  public io.keelmq.v1.Spread toProto() {
+    var spread =
+        io.keelmq.v1.Spread.newBuilder()
+            .setVersion(version)
+            .addAllGroups(groups)
+            .addAllHomes(homes)
+            .addAllHeads(heads)
+            .addAllFollows(moves.follows())
+            .addAllTargets(moves.targets())
+            .addAllStarts(moves.starts())
+            .setWasWhole(moves.wasWhole());
+    if (moves.opening() >= 0) {
+      spread.setOpening(moves.opening());
+    }
+    return spread.build();
   }
 
   /** Whether this group has the queue. */

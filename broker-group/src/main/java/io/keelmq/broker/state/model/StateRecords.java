@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.model;
 
+import io.keelmq.v1.log.CatalogueFollowed;
+import io.keelmq.v1.log.SendBack;
+import io.keelmq.v1.log.StoredMessageId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -218,7 +221,7 @@ public final class StateRecords {
   /**
    * The queue and offset under which a dead letter or a retry was first consumed.
    *
-   * @param reconsumeTimes the count of {@link Command.SendBack}; 0 for a dead letter of a lease
+   * @param reconsumeTimes the count of {@link SendBack}; 0 for a dead letter of a lease
    */
   public record Source(long topicId, int queue, long offset, int reconsumeTimes, Failure failure) {
 
@@ -418,7 +421,7 @@ public final class StateRecords {
 
   /**
    * What has changed in the catalogue after a version. A group that copies it applies the deletions
-   * first, then the other changes in any order, and then {@link Command.CatalogueFollowed}.
+   * first, then the other changes in any order, and then {@link CatalogueFollowed}.
    *
    * @param version up to which these are all changes; the requested one if nothing has changed
    * @param topics changed topics as they are now, in the order of their last changes
@@ -458,7 +461,7 @@ public final class StateRecords {
    * @param complete whether there are no more
    */
   public record MessageIdPage(
-      List<Command.StoredId> ids, Optional<MessageIdPosition> last, boolean complete) {
+      List<StoredMessageId> ids, Optional<MessageIdPosition> last, boolean complete) {
 
     public MessageIdPage {
       ids = List.copyOf(ids);

@@ -1,8 +1,6 @@
 package io.keelmq.broker.state.offsets;
 
 import io.keelmq.broker.state.leases.LeaseQueries;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.QueueOffset;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
@@ -30,6 +28,8 @@ import io.keelmq.broker.state.topics.RetryMarks;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.v1.log.ConvertConsumerGroup;
+import io.keelmq.v1.log.LogQueueOffset;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -124,22 +124,23 @@ public final class Conversions {
     return batches;
   }
 
-  public Outcome apply(LogEntryInfo entry, Command.ConvertConsumerGroup command) {
-    Optional<ConsumerGroup> found = ConsumerGroups.findNamed(tables, command.consumerGroup());
+  public Outcome apply(LogEntryInfo entry, ConvertConsumerGroup command) {
+    ConsumerGroupSettings settings = ConsumerGroupSettings.of(command.getTo());
+    Optional<ConsumerGroup> found =
+        ConsumerGroups.findNamed(tables, command.getTo().getConsumerGroup());
     if (found.isEmpty()) {
-      return ConsumerGroups.notFound(command.consumerGroup());
+      return ConsumerGroups.notFound(command.getTo().getConsumerGroup());
     }
     ConsumerGroup before = found.get();
     Optional<Outcome> refusal =
-        check(command)
-            .or(() -> obstacle(tables, before, command.settings()).map(Conversions::refused));
+        check(command).or(() -> obstacle(tables, before, settings).map(Conversions::refused));
     if (refusal.isPresent()) {
       return refusal.get();
     }
     // A repeat must not disturb the consumers that have started meanwhile.
-    boolean changesKind = before.kind() != command.settings().kind();
+    boolean changesKind = before.kind() != settings.kind();
     var topics = new ArrayList<Topic>(changesKind ? topics(tables, before) : List.of());
-    command.topics().stream()
+    command.getTopicsList().stream()
         .distinct()
         .flatMap(name -> Topics.find(tables, name).stream())
         .filter(topic -> !Subscriptions.exists(tables, before.id(), topic.id()))
@@ -147,13 +148,13 @@ public final class Conversions {
         .forEach(topics::add);
     return checkSize(before, topics)
         .map(Conversions::refused)
-        .orElseGet(() -> convert(entry, before, command.settings(), topics));
+        .orElseGet(() -> convert(entry, before, settings, topics));
   }
 
   private Outcome convert(
       LogEntryInfo entry, ConsumerGroup before, ConsumerGroupSettings wanted, List<Topic> topics) {
     var effects = new ArrayList<Effect>();
-    var positions = new LinkedHashMap<Topic, List<QueueOffset>>();
+    var positions = new LinkedHashMap<Topic, List<LogQueueOffset>>();
     for (Topic topic : topics) {
       positions.put(topic, positions(topic, before));
       effects.addAll(subscriptions.end(entry, topic, before));
@@ -170,7 +171,8 @@ public final class Conversions {
           if (after.kind() == ConsumptionKind.LEASE) {
             effects.addAll(subscriptions.seek(entry, topic, after, offsets));
           } else {
-            offsets.forEach(to -> groups.putOffset(topic, after.id(), to.queue(), to.offset()));
+            offsets.forEach(
+                to -> groups.putOffset(topic, after.id(), to.getQueue(), to.getOffset()));
           }
         });
     return new Outcome(new Reply.Done(), effects);
@@ -185,12 +187,13 @@ public final class Conversions {
         : topic.readableQueues();
   }
 
-  private List<QueueOffset> positions(Topic topic, ConsumerGroup group) {
-    var positions = new ArrayList<QueueOffset>();
+  private List<LogQueueOffset> positions(Topic topic, ConsumerGroup group) {
+    var positions = new ArrayList<LogQueueOffset>();
     for (int queue : queues(topic)) {
       long first = Queues.find(tables, topic.id(), queue).firstOffset();
       long consumed = consumed(new Subscription(topic.id(), group.id(), queue), group.kind());
-      positions.add(new QueueOffset(queue, Math.max(first, consumed)));
+      positions.add(
+          LogQueueOffset.newBuilder().setQueue(queue).setOffset(Math.max(first, consumed)).build());
     }
     return positions;
   }
@@ -211,19 +214,19 @@ public final class Conversions {
         : outstanding;
   }
 
-  private static Optional<Outcome> check(Command.ConvertConsumerGroup command) {
-    if (command.topics().size() > Limits.MAX_CONVERTED_QUEUES) {
+  private static Optional<Outcome> check(ConvertConsumerGroup command) {
+    if (command.getTopicsCount() > Limits.MAX_CONVERTED_QUEUES) {
       return Optional.of(
           refused(
-              command.topics().size()
+              command.getTopicsCount()
                   + " topics: expected at most "
                   + Limits.MAX_CONVERTED_QUEUES));
     }
-    return command.settings().fromLatest()
+    return command.getTo().getFromLatest()
         ? Optional.of(
             Outcome.rejected(
                 Rejection.INVALID, "a converted group skips no message: leave out from latest"))
-        : ConsumerGroups.check(command.settings());
+        : ConsumerGroups.check(ConsumerGroupSettings.of(command.getTo()));
   }
 
   private static Outcome refused(String why) {

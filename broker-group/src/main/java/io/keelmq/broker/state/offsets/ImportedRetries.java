@@ -3,8 +3,6 @@ package io.keelmq.broker.state.offsets;
 import io.keelmq.broker.state.leases.ImportedRetryRows;
 import io.keelmq.broker.state.leases.Redeliveries;
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.ImportedRetry;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
@@ -31,6 +29,8 @@ import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.v1.log.ImportRetries;
+import io.keelmq.v1.log.ImportRetries.Retry;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -67,24 +67,24 @@ public record ImportedRetries(
     return ImportedRetryRows.countBefore(tables, at, offset);
   }
 
-  public Outcome add(
-      LogEntryInfo entry, Topic topic, ConsumerGroup group, Command.ImportRetries command) {
-    if (!topic.has(command.queue())) {
-      return ConsumerGroups.queueNotFound(topic, command.queue());
+  public Outcome add(LogEntryInfo entry, Topic topic, ConsumerGroup group, ImportRetries command) {
+    if (!topic.has(command.getQueue())) {
+      return ConsumerGroups.queueNotFound(topic, command.getQueue());
     }
-    var at = new Subscription(topic.id(), group.id(), command.queue());
-    Optional<Outcome> refusal = check(at, command).or(() -> checkCapacity(at, command.retries()));
+    var at = new Subscription(topic.id(), group.id(), command.getQueue());
+    Optional<Outcome> refusal =
+        check(at, command).or(() -> checkCapacity(at, command.getRetriesList()));
     if (refusal.isPresent()) {
       return refusal.get();
     }
 
     long before = count(tables, at);
-    ImportedRetryRows.putCount(tables, at, before + countNew(at, command.retries()));
-    for (ImportedRetry retry : command.retries()) {
-      if (ImportedRetryRows.find(tables, at, retry.offset())
-              .map(ImportedRetry::failedAttempts)
+    ImportedRetryRows.putCount(tables, at, before + countNew(at, command.getRetriesList()));
+    for (Retry retry : command.getRetriesList()) {
+      if (ImportedRetryRows.find(tables, at, retry.getOffset())
+              .map(Retry::getFailedAttempts)
               .orElse(0)
-          < retry.failedAttempts()) {
+          < retry.getFailedAttempts()) {
         put(entry, at, retry);
       }
     }
@@ -96,9 +96,9 @@ public record ImportedRetries(
     return Outcome.of(new Reply.Done());
   }
 
-  private Optional<Outcome> check(Subscription at, Command.ImportRetries command) {
-    if (command.retries().size() > Limits.IMPORTED_RETRIES_AT_ONCE
-        || command.retries().stream().anyMatch(retry -> retry.failedAttempts() < 1)) {
+  private Optional<Outcome> check(Subscription at, ImportRetries command) {
+    if (command.getRetriesCount() > Limits.IMPORTED_RETRIES_AT_ONCE
+        || command.getRetriesList().stream().anyMatch(retry -> retry.getFailedAttempts() < 1)) {
       return Optional.of(
           Outcome.rejected(
               Rejection.INVALID,
@@ -111,12 +111,12 @@ public record ImportedRetries(
           Outcome.rejected(
               Rejection.NOT_IMPORTING,
               "consumer group "
-                  + command.consumerGroup()
+                  + command.getConsumerGroup()
                   + " has no offsets in topic "
-                  + command.topic()
+                  + command.getTopic()
                   + ": import them first"));
     }
-    return command.retries().stream()
+    return command.getRetriesList().stream()
         .filter(retry -> !isRetained(at, retry))
         .findFirst()
         .map(
@@ -126,12 +126,12 @@ public record ImportedRetries(
                     "queue "
                         + at.queue()
                         + " of topic "
-                        + command.topic()
+                        + command.getTopic()
                         + " has no message at offset "
-                        + retry.offset()));
+                        + retry.getOffset()));
   }
 
-  private Optional<Outcome> checkCapacity(Subscription at, List<ImportedRetry> retries) {
+  private Optional<Outcome> checkCapacity(Subscription at, List<Retry> retries) {
     return count(tables, at) + countNew(at, retries)
             <= Capacities.limit(tables, Capacity.PENDING_PER_TOPIC)
         ? Optional.empty()
@@ -157,9 +157,9 @@ public record ImportedRetries(
         || Subscriptions.isImported(tables, at.groupId(), at.topicId())) {
       return Optional.empty();
     }
-    List<ImportedRetry> next =
+    List<Retry> next =
         ImportedRetryRows.between(tables, at, 0, Long.MAX_VALUE, Limits.IMPORTED_RETRIES_AT_ONCE);
-    List<ImportedRetry> wanted =
+    List<Retry> wanted =
         next.stream()
             .filter(retry -> isRetained(at, retry))
             .filter(retry -> messageIds.find(at.groupId(), CLIENT, id(at, retry)).isEmpty())
@@ -195,14 +195,14 @@ public record ImportedRetries(
       LogEntryInfo entry,
       ConsumerGroup group,
       Subscription at,
-      List<ImportedRetry> retries,
+      List<Retry> retries,
       IntSupplier ordinals,
       List<Effect> effects) {
     if (group.kind() == ConsumptionKind.LEASE) {
       effects.addAll(redeliveries.retry(entry, at, retries));
-      KeptMessages.leased(tables, at, retries.get(retries.size() - 1).offset());
+      KeptMessages.leased(tables, at, retries.get(retries.size() - 1).getOffset());
     }
-    for (ImportedRetry retry : retries) {
+    for (Retry retry : retries) {
       int ordinal = ordinals.getAsInt();
       if (group.kind() == ConsumptionKind.OFFSET) {
         held.holdRetry(
@@ -210,7 +210,7 @@ public record ImportedRetries(
             ordinal,
             retryTopics.open(entry, group, effects),
             message(at, retry),
-            Math.max(entry.timeMillis(), retry.dueMillis()),
+            Math.max(entry.timeMillis(), retry.getDueMillis()),
             effects);
       }
       messageIds.remember(
@@ -219,50 +219,50 @@ public record ImportedRetries(
           at.groupId(),
           CLIENT,
           id(at, retry),
-          new MessageIds.Place(at.queue(), retry.offset(), Optional.empty()));
+          new MessageIds.Place(at.queue(), retry.getOffset(), Optional.empty()));
     }
   }
 
-  private StoredRun message(Subscription at, ImportedRetry retry) {
-    var source = new Source(at.topicId(), at.queue(), retry.offset());
-    return Queues.runAt(tables, at.topicId(), at.queue(), retry.offset())
+  private StoredRun message(Subscription at, Retry retry) {
+    var source = new Source(at.topicId(), at.queue(), retry.getOffset());
+    return Queues.runAt(tables, at.topicId(), at.queue(), retry.getOffset())
         .orElseThrow()
-        .part(retry.offset(), 1, source.withReconsumeTimes(retry.failedAttempts()));
+        .part(retry.getOffset(), 1, source.withReconsumeTimes(retry.getFailedAttempts()));
   }
 
-  private boolean isRetained(Subscription at, ImportedRetry retry) {
-    return Queues.runAt(tables, at.topicId(), at.queue(), retry.offset()).isPresent();
+  private boolean isRetained(Subscription at, Retry retry) {
+    return Queues.runAt(tables, at.topicId(), at.queue(), retry.getOffset()).isPresent();
   }
 
   /**
    * The end of a subscription drops its retries and raises the epoch, so they can be imported
    * again.
    */
-  private String id(Subscription at, ImportedRetry retry) {
+  private String id(Subscription at, Retry retry) {
     long epoch = Subscriptions.epoch(tables, at.groupId(), at.topicId());
     return at.topicId()
         + "-"
         + at.queue()
         + "-"
-        + retry.offset()
+        + retry.getOffset()
         + "-"
-        + retry.failedAttempts()
+        + retry.getFailedAttempts()
         + "-"
         + epoch;
   }
 
-  private long countNew(Subscription at, List<ImportedRetry> retries) {
+  private long countNew(Subscription at, List<Retry> retries) {
     return retries.stream()
-        .map(ImportedRetry::offset)
+        .map(Retry::getOffset)
         .distinct()
         .filter(offset -> ImportedRetryRows.find(tables, at, offset).isEmpty())
         .count();
   }
 
-  private void put(LogEntryInfo entry, Subscription at, ImportedRetry retry) {
+  private void put(LogEntryInfo entry, Subscription at, Retry retry) {
     long dueMillis =
         Math.min(
-            TimelineRow.read(tables).logMillisOfDue(retry.dueMillis()),
+            TimelineRow.read(tables).logMillisOfDue(retry.getDueMillis()),
             entry.timeMillis() + Limits.MAX_INVISIBLE_MILLIS);
     ImportedRetryRows.put(tables, at, retry, dueMillis);
   }

@@ -2,7 +2,6 @@ package io.keelmq.broker.state.offsets;
 
 import io.keelmq.broker.state.leases.ImportedRetryRows;
 import io.keelmq.broker.state.leases.LeaseQueries;
-import io.keelmq.broker.state.model.Command.ImportedRetry;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Subscription;
@@ -15,6 +14,7 @@ import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Subscriptions;
+import io.keelmq.v1.log.ImportRetries;
 import java.util.function.Consumer;
 
 /**
@@ -87,7 +87,7 @@ public final class KeptMessages {
     long retained = Queues.find(tables, at.topicId(), at.queue()).firstOffset();
     long waiting =
         ImportedRetryRows.between(tables, at, retained, NONE, 1).stream()
-            .mapToLong(ImportedRetry::offset)
+            .mapToLong(ImportRetries.Retry::getOffset)
             .findFirst()
             .orElse(NONE);
     long end = end(tables, at, row);

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.offsets;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Limits;
@@ -20,6 +19,7 @@ import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.v1.log.SetMemberFilters;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -57,12 +57,11 @@ public final class MemberFilters {
   }
 
   /** Whether a command would change the row, or be rejected. */
-  public static boolean isChange(
-      TableReads tables, Command.SetMemberFilters command, long nowMillis) {
+  public static boolean isChange(TableReads tables, SetMemberFilters command, long nowMillis) {
     return change(tables, command, nowMillis).isPresent();
   }
 
-  public static Outcome set(Tables tables, LogEntryInfo entry, Command.SetMemberFilters command) {
+  public static Outcome set(Tables tables, LogEntryInfo entry, SetMemberFilters command) {
     Optional<Change> change = change(tables, command, entry.timeMillis());
     if (change.isEmpty()) {
       return Outcome.of(new Reply.Done());
@@ -72,9 +71,9 @@ public final class MemberFilters {
       return Outcome.rejected(
           Rejection.TOO_MANY,
           "the members of consumer group "
-              + command.consumerGroup()
+              + command.getConsumerGroup()
               + " have too many different subscriptions at topic "
-              + command.topic()
+              + command.getTopic()
               + ": expected at most "
               + Limits.MAX_FILTERS_PER_GROUP
               + ", with "
@@ -94,10 +93,10 @@ public final class MemberFilters {
   }
 
   private static Optional<Change> change(
-      TableReads tables, Command.SetMemberFilters command, long nowMillis) {
-    long topicId = Topics.find(tables, command.topic()).map(Topic::id).orElse(0L);
+      TableReads tables, SetMemberFilters command, long nowMillis) {
+    long topicId = Topics.find(tables, command.getTopic()).map(Topic::id).orElse(0L);
     Optional<ConsumerGroup> group =
-        ConsumerGroups.findNamed(tables, command.consumerGroup())
+        ConsumerGroups.findNamed(tables, command.getConsumerGroup())
             .filter(its -> its.kind() == ConsumptionKind.OFFSET)
             .filter(its -> Subscriptions.exists(tables, its.id(), topicId));
     if (group.isEmpty()) {
@@ -105,7 +104,11 @@ public final class MemberFilters {
     }
     List<MemberFilter> before = of(tables, topicId, group.get().id());
     List<MemberFilter> after =
-        next(before, command.filters(), nowMillis, group.get().settings().filterKeepMillis());
+        next(
+            before,
+            FilterText.allOf(command.getFiltersList()),
+            nowMillis,
+            group.get().settings().filterKeepMillis());
     return after.equals(before)
         ? Optional.empty()
         : Optional.of(new Change(LeaseKeys.memberFilters(topicId, group.get().id()), after));

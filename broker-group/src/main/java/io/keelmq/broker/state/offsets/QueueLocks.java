@@ -1,7 +1,6 @@
 package io.keelmq.broker.state.offsets;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LockOwner;
@@ -27,6 +26,7 @@ import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.v1.log.LockChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -65,12 +65,14 @@ public final class QueueLocks {
   }
 
   /** Why one of these queues would get no lock; empty if all have one, or a further one fits. */
-  public static Optional<Reply.Rejected> refusesNew(TableReads tables, Command.LockQueues wanted) {
+  public static Optional<Reply.Rejected> refusesNew(TableReads tables, LockChange wanted) {
     long count = Counters.get(tables, Counters.LOCKS);
     if (count < Capacities.limit(tables, Capacity.QUEUE_LOCKS)
-        || wanted.queues().stream()
+        || wanted.getQueuesList().stream()
             .allMatch(
-                queue -> find(tables, wanted.consumerGroup(), wanted.topic(), queue).isPresent())) {
+                queue ->
+                    find(tables, wanted.getConsumerGroup(), wanted.getTopic(), queue)
+                        .isPresent())) {
       return Optional.empty();
     }
     String why = count + " queues are locked: stop an orderly consumer first";
@@ -94,22 +96,23 @@ public final class QueueLocks {
     return topic.isPresent() ? OptionalLong.of(topic.get().id()) : OptionalLong.empty();
   }
 
-  public Outcome lock(LogEntryInfo entry, Command.LockQueues command) {
-    OptionalLong topicId = topicId(tables, command.consumerGroup(), command.topic());
+  public Outcome lock(LogEntryInfo entry, LockChange command) {
+    LockOwner owner = LockOwner.of(command);
+    OptionalLong topicId = topicId(tables, command.getConsumerGroup(), command.getTopic());
     if (topicId.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(command.getTopic());
     }
     Optional<Outcome> refusal =
-        check(command.owner(), command.queues())
-            .or(() -> groups.takeForOffsets(entry, command.consumerGroup()));
+        check(owner, command.getQueuesList())
+            .or(() -> groups.takeForOffsets(entry, command.getConsumerGroup()));
     if (refusal.isPresent()) {
       return refusal.get();
     }
-    long groupId = ConsumerGroups.find(tables, command.consumerGroup()).orElseThrow().id();
+    long groupId = ConsumerGroups.find(tables, command.getConsumerGroup()).orElseThrow().id();
     Optional<Topic> topic = Topics.find(tables, topicId.getAsLong());
-    var wanted = new QueueLock(command.owner(), entry.timeMillis() + Limits.LOCK_MILLIS);
+    var wanted = new QueueLock(owner, entry.timeMillis() + Limits.LOCK_MILLIS);
     var locked = new ArrayList<Integer>();
-    for (int queue : new TreeSet<>(command.queues())) {
+    for (int queue : new TreeSet<>(command.getQueuesList())) {
       boolean isHere =
           topic.isPresent() ? topic.get().has(queue) : queue == RetryTopics.ownQueue(tables);
       if (isHere && take(entry, new Subscription(topicId.getAsLong(), groupId, queue), wanted)) {
@@ -146,21 +149,21 @@ public final class QueueLocks {
     return true;
   }
 
-  public Outcome unlock(Command.UnlockQueues command) {
-    Optional<Outcome> refusal = check(command.owner(), command.queues());
+  public Outcome unlock(LockChange command) {
+    LockOwner owner = LockOwner.of(command);
+    Optional<Outcome> refusal = check(owner, command.getQueuesList());
     if (refusal.isPresent()) {
       return refusal.get();
     }
-    OptionalLong topicId = topicId(tables, command.consumerGroup(), command.topic());
-    Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.consumerGroup());
+    OptionalLong topicId = topicId(tables, command.getConsumerGroup(), command.getTopic());
+    Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.getConsumerGroup());
     if (topicId.isEmpty() || group.isEmpty()) {
       return Outcome.of(new Reply.Done());
     }
     boolean isAnyFreed = false;
-    for (int queue : command.queues()) {
+    for (int queue : command.getQueuesList()) {
       var at = new Subscription(topicId.getAsLong(), group.get().id(), queue);
-      Optional<QueueLock> own =
-          find(tables, at).filter(lock -> lock.owner().equals(command.owner()));
+      Optional<QueueLock> own = find(tables, at).filter(lock -> lock.owner().equals(owner));
       if (own.isPresent()) {
         deadlines.remove(Deadline.ofLock(own.get().deadlineMillis(), at));
         delete(at);
@@ -169,7 +172,7 @@ public final class QueueLocks {
     }
     return new Outcome(
         new Reply.Done(),
-        isAnyFreed ? List.of(new Effect.QueuesUnlocked(command.consumerGroup())) : List.of());
+        isAnyFreed ? List.of(new Effect.QueuesUnlocked(command.getConsumerGroup())) : List.of());
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.offsets;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
@@ -26,6 +25,9 @@ import io.keelmq.broker.state.topics.RetryMarks;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.v1.log.HandOver;
+import io.keelmq.v1.log.OpenGroupTopic;
+import io.keelmq.v1.log.SendBack;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -77,21 +79,22 @@ public final class Retries {
   /**
    * @param ordinal a number that no message id of the entry has
    */
-  public Outcome sendBack(LogEntryInfo entry, Command.SendBack command, int ordinal) {
-    Optional<Topic> found = Topics.find(tables, command.topic());
+  public Outcome sendBack(LogEntryInfo entry, SendBack command, int ordinal) {
+    Optional<Topic> found = Topics.find(tables, command.getTopic());
     if (found.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(command.getTopic());
     }
     Topic topic = found.get();
-    String name = command.consumerGroup();
+    String name = command.getConsumerGroup();
     // First, because the commit that followed the first copy may have trimmed the message.
     if (ConsumerGroups.findNamed(tables, name)
         .flatMap(group -> messageIds.find(group.id(), NO_CLIENT, id(group, topic, command)))
         .isPresent()) {
       return Outcome.of(new Reply.Done());
     }
-    Optional<StoredRun> run = Queues.runAt(tables, topic.id(), command.queue(), command.offset());
-    boolean isDead = command.delayMillis().isEmpty();
+    Optional<StoredRun> run =
+        Queues.runAt(tables, topic.id(), command.getQueue(), command.getOffset());
+    boolean isDead = !command.hasDelayMillis();
     Optional<Outcome> refusal =
         check(command, run)
             .or(() -> checkOpen(name, isDead))
@@ -102,20 +105,21 @@ public final class Retries {
       return refusal.get();
     }
     ConsumerGroup group = ConsumerGroups.findNamed(tables, name).orElseThrow();
-    Source source = source(topic, command.queue(), command.offset(), run.orElseThrow());
+    Source source = source(topic, command.getQueue(), command.getOffset(), run.orElseThrow());
     StoredRun message =
-        run.get().part(command.offset(), 1, source.withReconsumeTimes(command.reconsumeTimes()));
+        run.get()
+            .part(command.getOffset(), 1, source.withReconsumeTimes(command.getReconsumeTimes()));
     var effects = new ArrayList<Effect>();
     if (isDead) {
       deadLetters.deadLetter(
           entry, group, message, new Failure(DeadLetterReason.RETRIES_USED_UP, 0, ""), effects);
     } else {
-      long dueMillis = entry.timeMillis() + command.delayMillis().getAsLong();
+      long dueMillis = entry.timeMillis() + command.getDelayMillis();
       held.holdRetry(
           entry, ordinal, retryTopics.open(entry, group, effects), message, dueMillis, effects);
     }
     if (RetryIndex.isKept(tables) && RetryTopics.part(tables, name).equals(found)) {
-      RetryMarks.close(tables, topic.id(), command.offset());
+      RetryMarks.close(tables, topic.id(), command.getOffset());
     }
     messageIds.remember(
         entry,
@@ -123,21 +127,21 @@ public final class Retries {
         group.id(),
         NO_CLIENT,
         id(group, topic, command),
-        new MessageIds.Place(command.queue(), command.offset(), Optional.empty()));
+        new MessageIds.Place(command.getQueue(), command.getOffset(), Optional.empty()));
     return new Outcome(new Reply.Done(), effects);
   }
 
   /**
    * @param isKept whether the message at an offset has an open retry or dead letter
    */
-  public Outcome handOver(LogEntryInfo entry, Command.HandOver command, LongPredicate isKept) {
-    Optional<Topic> found = Topics.find(tables, command.topicId());
+  public Outcome handOver(LogEntryInfo entry, HandOver command, LongPredicate isKept) {
+    Optional<Topic> found = Topics.find(tables, command.getTopicId());
     if (found.isEmpty()) {
-      return Topics.notFound("with id " + command.topicId());
+      return Topics.notFound("with id " + command.getTopicId());
     }
     Topic topic = found.get();
-    String name = command.consumerGroup();
-    boolean isDead = !command.obstacle().isEmpty();
+    String name = command.getConsumerGroup();
+    boolean isDead = !command.getObstacle().isEmpty();
     Optional<Outcome> refusal =
         check(command)
             .or(() -> checkOpen(name, isDead))
@@ -148,19 +152,19 @@ public final class Retries {
     ConsumerGroup group = ConsumerGroups.findNamed(tables, name).orElseThrow();
     boolean isOfRetries = RetryTopics.part(tables, name).equals(found);
     // On a retry, the reason tells it from one that has failed or that an operator has redelivered.
-    var failure = new Failure(DeadLetterReason.NOT_HANDED_OVER, 0, command.obstacle());
+    var failure = new Failure(DeadLetterReason.NOT_HANDED_OVER, 0, command.getObstacle());
     var messages = new ArrayList<StoredRun>();
-    for (long offset : new TreeSet<>(command.offsets()).tailSet(0L)) {
+    for (long offset : new TreeSet<>(command.getOffsetsList()).tailSet(0L)) {
       if (isOfRetries ? RetryMarks.isClosed(tables, topic.id(), offset) : isKept.test(offset)) {
         continue;
       }
-      Queues.runAt(tables, topic.id(), command.queue(), offset)
+      Queues.runAt(tables, topic.id(), command.getQueue(), offset)
           .map(
               run ->
                   run.part(
                       offset,
                       1,
-                      source(topic, command.queue(), offset, run)
+                      source(topic, command.getQueue(), offset, run)
                           .withReconsumeTimes(0)
                           .withFailure(failure)))
           .ifPresent(messages::add);
@@ -179,9 +183,9 @@ public final class Retries {
   }
 
   /** After a reset, which raises the epoch, the same message can fail again. */
-  private String id(ConsumerGroup group, Topic topic, Command.SendBack command) {
+  private String id(ConsumerGroup group, Topic topic, SendBack command) {
     long epoch = Subscriptions.epoch(tables, group.id(), topic.id());
-    return topic.id() + "-" + command.queue() + "-" + command.offset() + "-" + epoch;
+    return topic.id() + "-" + command.getQueue() + "-" + command.getOffset() + "-" + epoch;
   }
 
   /** A retry of a retry keeps the source of the first one. */
@@ -191,15 +195,15 @@ public final class Retries {
         .orElseGet(() -> new Source(topic.id(), queue, offset));
   }
 
-  public Outcome open(LogEntryInfo entry, Command.OpenGroupTopic command) {
-    String name = command.consumerGroup();
+  public Outcome open(LogEntryInfo entry, OpenGroupTopic command) {
+    String name = command.getConsumerGroup();
     Optional<Outcome> refusal =
-        checkOpen(name, command.deadLetters()).or(() -> groups.takeForOffsets(entry, name));
+        checkOpen(name, command.getDeadLetters()).or(() -> groups.takeForOffsets(entry, name));
     if (refusal.isPresent()) {
       return refusal.get();
     }
     var effects = new ArrayList<Effect>();
-    if (command.deadLetters()) {
+    if (command.getDeadLetters()) {
       deadLetterTopics.open(entry, Names.DEAD_LETTERS + name, effects);
     } else {
       retryTopics.open(entry, ConsumerGroups.findNamed(tables, name).orElseThrow(), effects);
@@ -213,43 +217,43 @@ public final class Retries {
         : retryTopics.checkOpen(consumerGroup);
   }
 
-  private static Optional<Outcome> check(Command.SendBack command, Optional<StoredRun> run) {
-    long delayMillis = command.delayMillis().orElse(0);
+  private static Optional<Outcome> check(SendBack command, Optional<StoredRun> run) {
+    long delayMillis = command.getDelayMillis();
     if (delayMillis < 0 || delayMillis > Limits.MAX_DELAY_MILLIS) {
       return reject(
           Rejection.ILLEGAL_DELIVERY_TIME,
           "delivery in " + delayMillis + " ms: expected 0 to " + Limits.MAX_DELAY_MILLIS);
     }
-    if (command.reconsumeTimes() < 0) {
+    if (command.getReconsumeTimes() < 0) {
       return reject(
           Rejection.INVALID,
-          "reconsume times " + command.reconsumeTimes() + ": expected 0 or more");
+          "reconsume times " + command.getReconsumeTimes() + ": expected 0 or more");
     }
-    return run.isPresent() && command.offset() >= 0
+    return run.isPresent() && command.getOffset() >= 0
         ? Optional.empty()
         : reject(
             Rejection.OFFSET_OUT_OF_RANGE,
             "queue "
-                + command.queue()
+                + command.getQueue()
                 + " of topic "
-                + command.topic()
+                + command.getTopic()
                 + " has no message at offset "
-                + command.offset());
+                + command.getOffset());
   }
 
-  private static Optional<Outcome> check(Command.HandOver command) {
-    if (command.offsets().size() > Command.HandOver.MAX_OFFSETS) {
+  private static Optional<Outcome> check(HandOver command) {
+    if (command.getOffsetsCount() > Limits.MAX_HANDED_OVER) {
       return reject(
           Rejection.INVALID,
-          command.offsets().size() + " messages: expected at most " + Command.HandOver.MAX_OFFSETS);
+          command.getOffsetsCount() + " messages: expected at most " + Limits.MAX_HANDED_OVER);
     }
-    return command.obstacle().length() > Command.HandOver.MAX_OBSTACLE_CHARS
+    return command.getObstacle().length() > Limits.MAX_OBSTACLE_CHARS
         ? reject(
             Rejection.INVALID,
             "an explanation of "
-                + command.obstacle().length()
+                + command.getObstacle().length()
                 + " characters: expected at most "
-                + Command.HandOver.MAX_OBSTACLE_CHARS)
+                + Limits.MAX_OBSTACLE_CHARS)
         : Optional.empty();
   }
 

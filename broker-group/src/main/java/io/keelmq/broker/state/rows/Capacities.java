@@ -1,7 +1,6 @@
 package io.keelmq.broker.state.rows;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
@@ -10,6 +9,8 @@ import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.LimitValue;
+import io.keelmq.v1.log.SetLimits;
 import java.util.EnumMap;
 import java.util.Optional;
 
@@ -38,14 +39,14 @@ public final class Capacities {
         : limit(tables, capacity);
   }
 
-  public static Outcome set(Tables tables, Command.SetLimits command) {
+  public static Outcome set(Tables tables, SetLimits command) {
     var wanted = new EnumMap<Capacity, Long>(Capacity.class);
-    for (Command.LimitValue limit : command.limits()) {
-      Optional<String> wrong = Capacity.check(limit.name(), limit.value());
+    for (LimitValue limit : command.getLimitsList()) {
+      Optional<String> wrong = Capacity.check(limit.getName(), limit.getValue());
       if (wrong.isPresent()) {
         return Outcome.rejected(Rejection.INVALID, wrong.get());
       }
-      wanted.put(Capacity.ofLabel(limit.name()).orElseThrow(), limit.value());
+      wanted.put(Capacity.ofLabel(limit.getName()).orElseThrow(), limit.getValue());
     }
     long ofAll = wanted.getOrDefault(Capacity.PENDING, limit(tables, Capacity.PENDING));
     long ofOne =

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.rows;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
@@ -17,6 +16,7 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.RaiseFeatureLevel;
 import java.util.Optional;
 
 /**
@@ -49,13 +49,13 @@ public final class FeatureLevels {
     return row.isPresent() ? new RowReader(row.get()).int32() : LevelRange.FIRST;
   }
 
-  public Outcome raise(LogEntryInfo entry, Command.RaiseLevel command) {
+  public Outcome raise(LogEntryInfo entry, RaiseFeatureLevel command) {
     Features now = read(tables);
-    if (now.reaches(command.level())) {
+    if (now.reaches(command.getLevel())) {
       // A repeat, or a leader that did not know the current level.
       return Outcome.of(new Reply.Done());
     }
-    if (!Names.isPrintable(command.softwareVersion(), Limits.MAX_VERSION)) {
+    if (!Names.isPrintable(command.getSoftwareVersion(), Limits.MAX_VERSION)) {
       return Outcome.rejected(
           Rejection.INVALID,
           "software version: expected 1 to %d printable characters".formatted(Limits.MAX_VERSION));
@@ -64,20 +64,20 @@ public final class FeatureLevels {
     tables.put(
         Table.META,
         Keys.featureLevel(),
-        row(new Features(command.level(), command.softwareVersion(), entry.index())));
-    return Outcome.of(new Reply.Done(), new Effect.LevelRaised(command.level()));
+        row(new Features(command.getLevel(), command.getSoftwareVersion(), entry.index())));
+    return Outcome.of(new Reply.Done(), new Effect.LevelRaised(command.getLevel()));
   }
 
   /** The rejection of a command that needs a higher level. */
-  public Outcome refused(Command command) {
+  public Outcome refused(int neededLevel) {
     return Outcome.rejected(
         Rejection.FEATURE_LEVEL,
         "it needs feature level %d, this group is at %d: upgrade every replica, then the leader raises it"
-            .formatted(command.neededLevel(), read(tables).level()));
+            .formatted(neededLevel, read(tables).level()));
   }
 
-  public boolean allow(Command command) {
-    return command.neededLevel() <= LevelRange.FIRST || level(tables) >= command.neededLevel();
+  public boolean reaches(int neededLevel) {
+    return neededLevel <= LevelRange.FIRST || level(tables) >= neededLevel;
   }
 
   private static byte[] row(Features features) {

@@ -23,6 +23,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.RowWriter;
+import io.keelmq.v1.log.PauseConsumerGroup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -47,10 +48,7 @@ public final class Rows {
     }
   }
 
-  /**
-   * What has paused a consumer group; see {@link
-   * io.keelmq.broker.state.model.Command.PauseConsumerGroup}.
-   */
+  /** What has paused a consumer group; see {@link PauseConsumerGroup}. */
   public enum Pause {
     NONE,
     BY_OPERATOR,

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.rows;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
@@ -13,7 +12,9 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.FollowClocks;
 import java.util.ArrayList;
+import java.util.OptionalLong;
 
 /**
  * The row with the group's {@link Timeline}. A restore writes it at any feature level, but only to
@@ -27,18 +28,21 @@ public final class TimelineRow {
     return tables.get(Table.META, Keys.timeline()).map(TimelineRow::read).orElse(Timeline.PLAIN);
   }
 
-  public static Outcome follow(Tables tables, LogEntryInfo entry, Command.FollowClocks command) {
+  public static Outcome follow(Tables tables, LogEntryInfo entry, FollowClocks command) {
     Timeline timeline = read(tables);
     long clockMillis = timeline.clockMillis(entry.timeMillis());
-    if (command.millis() < -clockMillis
-        || command.millis() > Timeline.MAX_MILLIS / 2 - entry.timeMillis()) {
+    if (command.getMillis() < -clockMillis
+        || command.getMillis() > Timeline.MAX_MILLIS / 2 - entry.timeMillis()) {
       return Outcome.rejected(
           Rejection.INVALID,
-          "the clocks cannot move by " + command.millis() + " ms: expected a time after 1970");
+          "the clocks cannot move by " + command.getMillis() + " ms: expected a time after 1970");
     }
-    if (command.version() == timeline.version()) {
-      write(
-          tables, timeline.moved(command.millis(), command.downSinceMillis(), entry.timeMillis()));
+    if (command.getVersion() == timeline.version()) {
+      OptionalLong downSince =
+          command.hasDownSinceMillis()
+              ? OptionalLong.of(command.getDownSinceMillis())
+              : OptionalLong.empty();
+      write(tables, timeline.moved(command.getMillis(), downSince, entry.timeMillis()));
     }
     return Outcome.of(new Reply.Done());
   }

@@ -1,13 +1,13 @@
 package io.keelmq.broker.state.sends;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Counters;
@@ -50,9 +50,9 @@ public final class LiteSends {
    *
    * @param topics those of all runs, by name
    */
-  Optional<Outcome> check(List<Command.Run> runs, Map<String, Topic> topics) {
+  Optional<Outcome> check(List<Run> runs, Map<String, Topic> topics) {
     var created = new HashSet<List<String>>();
-    for (Command.Run run : runs) {
+    for (Run run : runs) {
       Topic topic = topics.get(run.topic());
       if (!topic.isLite()) {
         continue;
@@ -62,7 +62,7 @@ public final class LiteSends {
         return wrong;
       }
       var index = new LiteIndex(tables, topic.id());
-      run.liteNames().stream()
+      run.header().getLiteNamesList().stream()
           .distinct()
           .filter(name -> index.name(name).isEmpty())
           .forEach(name -> created.add(List.of(topic.name(), name)));
@@ -74,10 +74,10 @@ public final class LiteSends {
         : Optional.of(Capacities.reached(tables, Capacity.LITE_NAMES, "let unused names expire"));
   }
 
-  private static Optional<Outcome> check(Command.Run run) {
+  private static Optional<Outcome> check(Run run) {
     if (run.placing().half()
         || run.placing().deliverAtMillis() != 0
-        || run.liteNames().contains("")) {
+        || run.header().getLiteNamesList().contains("")) {
       return reject(
           Rejection.MESSAGE_TYPE_CONFLICT,
           "topic "
@@ -91,13 +91,13 @@ public final class LiteSends {
               + " messages for a topic of type LITE: expected at most "
               + Limits.MAX_MESSAGES);
     }
-    if (run.liteNames().size() != run.count()) {
+    if (run.header().getLiteNamesCount() != run.count()) {
       // The leader proposed the run before it knew the topic's type.
       return reject(
           Rejection.TOPIC_CHANGED,
           "topic " + run.topic() + " has just been created: send it again");
     }
-    return Names.checkLiteNames(run.liteNames())
+    return Names.checkLiteNames(run.header().getLiteNamesList())
         .flatMap(why -> reject(Rejection.ILLEGAL_LITE_NAME, why));
   }
 

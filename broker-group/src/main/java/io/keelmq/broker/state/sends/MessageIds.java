@@ -1,7 +1,6 @@
 package io.keelmq.broker.state.sends;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command.StoredId;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
@@ -17,6 +16,7 @@ import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.Digest;
 import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.v1.log.StoredMessageId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -158,19 +158,23 @@ public final class MessageIds {
    *
    * @param firstOrdinal the first of consecutive numbers, one for each id
    */
-  void adopt(LogEntryInfo entry, int firstOrdinal, long topicId, List<StoredId> ids) {
+  void adopt(LogEntryInfo entry, int firstOrdinal, long topicId, List<StoredMessageId> ids) {
     long offsetMillis = TimelineRow.read(tables).offsetMillis();
     for (int i = 0; i < ids.size(); i++) {
-      StoredId id = ids.get(i);
+      StoredMessageId id = ids.get(i);
       // Groups exchange times of day, and their clocks may differ.
-      long timeMillis = Math.min(id.timeMillis() - offsetMillis, entry.timeMillis());
+      long timeMillis = Math.min(id.getTimeMillis() - offsetMillis, entry.timeMillis());
       if (!isCrowdedOut(entry, timeMillis)
-          && findAt(timeMillis, topicId, id.clientId(), id.messageId()).isEmpty()) {
-        var place = new Place(id.queue(), id.offset(), id.held());
+          && findAt(timeMillis, topicId, id.getClientId(), id.getMessageId()).isEmpty()) {
+        Optional<HeldId> held =
+            id.getOffset() == Reply.Stored.HELD
+                ? Optional.of(new HeldId(id.getHeldIndex(), id.getHeldPosition()))
+                : Optional.empty();
+        var place = new Place(id.getQueue(), id.getOffset(), held);
         add(
             entry,
             new KnownId(
-                firstOrdinal + i, timeMillis, topicId, id.clientId(), id.messageId(), place));
+                firstOrdinal + i, timeMillis, topicId, id.getClientId(), id.getMessageId(), place));
       }
     }
   }
@@ -230,7 +234,7 @@ public final class MessageIds {
    */
   public static MessageIdPage page(
       TableReads tables, long topicId, Optional<MessageIdPosition> after, int limit) {
-    var found = new ArrayList<StoredId>();
+    var found = new ArrayList<StoredMessageId>();
     var positions = new ArrayList<>(after.stream().toList());
     long offsetMillis = TimelineRow.read(tables).offsetMillis();
     BiConsumer<MessageIdPosition, KnownId> visitor =
@@ -239,13 +243,15 @@ public final class MessageIds {
           if (id.topicId() == topicId) {
             Place at = id.place();
             found.add(
-                new StoredId(
-                    id.clientId(),
-                    id.messageId(),
-                    id.timeMillis() + offsetMillis,
-                    at.queue(),
-                    at.offset(),
-                    at.held()));
+                StoredMessageId.newBuilder()
+                    .setClientId(id.clientId())
+                    .setMessageId(id.messageId())
+                    .setTimeMillis(id.timeMillis() + offsetMillis)
+                    .setQueue(at.queue())
+                    .setOffset(at.offset())
+                    .setHeldIndex(at.held().map(HeldId::logIndex).orElse(0L))
+                    .setHeldPosition(at.held().map(HeldId::position).orElse(0))
+                    .build());
           }
         };
     // All ids with rows of their own are older than the first block. The level is read first:

@@ -1,7 +1,6 @@
 package io.keelmq.broker.state.sends;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command.ProducerSequence;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
@@ -19,6 +18,7 @@ import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.ProducerSequence;
 import java.util.List;
 import java.util.Optional;
 
@@ -58,9 +58,9 @@ public final class Producers {
    * @return the reply if nothing is to be stored; empty if this is the next batch
    */
   Optional<Outcome> judge(LogEntryInfo entry, ProducerSequence batch, List<Integer> queues) {
-    if (!Names.isPrintable(batch.producerId(), Limits.MAX_PRODUCER_ID)
-        || batch.epoch() < 0
-        || batch.sequence() < 1) {
+    if (!Names.isPrintable(batch.getProducerId(), Limits.MAX_PRODUCER_ID)
+        || batch.getEpoch() < 0
+        || batch.getSequence() < 1) {
       return reject(
           Rejection.INVALID,
           batch,
@@ -68,9 +68,9 @@ public final class Producers {
               + Limits.MAX_PRODUCER_ID
               + " printable characters, an epoch from 0 and a sequence from 1");
     }
-    Optional<ProducerRow> known = find(tables, batch.producerId());
+    Optional<ProducerRow> known = find(tables, batch.getProducerId());
     if (known.isEmpty()) {
-      if (batch.sequence() != 1) {
+      if (batch.getSequence() != 1) {
         return reject(
             Rejection.PRODUCER_UNKNOWN,
             batch,
@@ -89,14 +89,14 @@ public final class Producers {
                           + " producers, all in use: try again later")));
     }
     ProducerRow producer = known.get();
-    if (batch.epoch() < producer.epoch()) {
+    if (batch.getEpoch() < producer.epoch()) {
       return reject(Rejection.PRODUCER_FENCED, batch, "epoch " + producer.epoch() + " has begun");
     }
-    long last = batch.epoch() > producer.epoch() ? 0 : producer.lastSequence();
-    if (batch.sequence() == last + 1) {
+    long last = batch.getEpoch() > producer.epoch() ? 0 : producer.lastSequence();
+    if (batch.getSequence() == last + 1) {
       return Optional.empty();
     }
-    if (batch.sequence() > last) {
+    if (batch.getSequence() > last) {
       return reject(
           Rejection.SEQUENCE_GAP,
           batch,
@@ -122,34 +122,36 @@ public final class Producers {
   /** Records a batch that has been stored. */
   void remember(LogEntryInfo entry, ProducerSequence batch, Reply.Stored stored) {
     long minute = entry.timeMillis() / MINUTE_MILLIS;
-    Optional<ProducerRow> before = find(tables, batch.producerId());
+    Optional<ProducerRow> before = find(tables, batch.getProducerId());
     if (before.isEmpty()) {
       counters.add(Counters.PRODUCERS, 1);
     }
     if (before.isEmpty() || before.get().usedMinute() != minute) {
       before.ifPresent(
           row ->
-              tables.delete(Table.DEDUP, Keys.producerByUse(row.usedMinute(), batch.producerId())));
-      byte[] use = Keys.producerByUse(minute, batch.producerId());
+              tables.delete(
+                  Table.DEDUP, Keys.producerByUse(row.usedMinute(), batch.getProducerId())));
+      byte[] use = Keys.producerByUse(minute, batch.getProducerId());
       tables.put(Table.DEDUP, use, new byte[0]);
       byUse.added(use);
     }
     tables.put(
         Table.DEDUP,
-        Keys.producer(batch.producerId()),
-        Rows.producer(new ProducerRow(batch.epoch(), batch.sequence(), minute)));
+        Keys.producer(batch.getProducerId()),
+        Rows.producer(new ProducerRow(batch.getEpoch(), batch.getSequence(), minute)));
     tables.put(
         Table.DEDUP,
         slot(batch),
         Rows.batch(
-            new BatchRow(batch.epoch(), batch.sequence(), stored.firstOffsets(), stored.held())));
+            new BatchRow(
+                batch.getEpoch(), batch.getSequence(), stored.firstOffsets(), stored.held())));
   }
 
   private Optional<BatchRow> receipt(ProducerSequence batch) {
     return tables
         .get(Table.DEDUP, slot(batch))
         .map(Rows::batch)
-        .filter(row -> row.epoch() == batch.epoch() && row.sequence() == batch.sequence());
+        .filter(row -> row.epoch() == batch.getEpoch() && row.sequence() == batch.getSequence());
   }
 
   /**
@@ -183,7 +185,8 @@ public final class Producers {
   }
 
   private static byte[] slot(ProducerSequence batch) {
-    return Keys.producerSlot(batch.producerId(), (int) (batch.sequence() % Limits.PRODUCER_WINDOW));
+    return Keys.producerSlot(
+        batch.getProducerId(), (int) (batch.getSequence() % Limits.PRODUCER_WINDOW));
   }
 
   private static Optional<Outcome> reject(Rejection reason, ProducerSequence batch, String why) {
@@ -192,11 +195,11 @@ public final class Producers {
 
   private static String text(ProducerSequence batch, String why) {
     return "producer "
-        + batch.producerId()
+        + batch.getProducerId()
         + " epoch "
-        + batch.epoch()
+        + batch.getEpoch()
         + " sequence "
-        + batch.sequence()
+        + batch.getSequence()
         + ": "
         + why;
   }

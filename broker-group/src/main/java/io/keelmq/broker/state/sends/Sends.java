@@ -1,14 +1,15 @@
 package io.keelmq.broker.state.sends;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.table.Tables;
@@ -16,6 +17,11 @@ import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.HeldMessages;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.v1.log.AdoptMessageIds;
+import io.keelmq.v1.log.LocateSend;
+import io.keelmq.v1.log.ProducerSequence;
+import io.keelmq.v1.log.SendMessages;
+import io.keelmq.v1.log.StoredMessageId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,6 +37,15 @@ public final class Sends {
 
   /** Before a client id: the place of such an id is the position to which its send is bound. */
   private static final String BOUND = "bound:";
+
+  private record Send(SendMessages command, List<Run> runs) {
+
+    String clientOf(int run) {
+      return run == 0 || command.getLaterClientIdsCount() == 0
+          ? command.getClientId()
+          : command.getLaterClientIds(run - 1);
+    }
+  }
 
   private final Tables tables;
   private final Queues queues;
@@ -55,13 +70,15 @@ public final class Sends {
   }
 
   /**
+   * @param runs those of the command, with their positions
    * @param firstOrdinal the first of consecutive numbers, one for each run, that no other message
    *     id of the entry has
    */
-  public Outcome apply(LogEntryInfo entry, Command.SendMessages send, int firstOrdinal) {
+  public Outcome apply(LogEntryInfo entry, SendMessages command, List<Run> runs, int firstOrdinal) {
+    var send = new Send(command, runs);
     // A repeat is recognized first: its topic may have been deleted since it was stored.
-    if (send.dedup() instanceof Command.ProducerSequence batch) {
-      Optional<Outcome> answer = producers.judge(entry, batch, queues(send));
+    if (send.command().hasProducer()) {
+      Optional<Outcome> answer = producers.judge(entry, send.command().getProducer(), queues(send));
       if (answer.isPresent()) {
         return answer.get();
       }
@@ -71,66 +88,65 @@ public final class Sends {
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    return send.dedup() instanceof Command.ProducerSequence batch
-        ? appendBatch(entry, send, batch, topics)
-        : appendById(entry, send, (Command.ClientMessageIds) send.dedup(), topics, firstOrdinal);
+    return send.command().hasProducer()
+        ? appendBatch(entry, send, send.command().getProducer(), topics)
+        : appendById(entry, send, topics, firstOrdinal);
   }
 
   /**
    * @param firstOrdinal as in {@link #apply}, one for each id
    */
-  public Outcome adopt(LogEntryInfo entry, Command.AdoptMessageIds command, int firstOrdinal) {
-    Optional<Topic> topic = Topics.find(tables, command.topic());
+  public Outcome adopt(LogEntryInfo entry, AdoptMessageIds command, int firstOrdinal) {
+    Optional<Topic> topic = Topics.find(tables, command.getTopic());
     if (topic.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(command.getTopic());
     }
     Optional<Outcome> wrong =
-        check(command.ids()).or(() -> messageIds.checkCapacity(entry, command.ids().size()));
+        check(command.getIdsList())
+            .or(() -> messageIds.checkCapacity(entry, command.getIdsCount()));
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    messageIds.adopt(entry, firstOrdinal, topic.get().id(), command.ids());
+    messageIds.adopt(entry, firstOrdinal, topic.get().id(), command.getIdsList());
     return Outcome.of(new Reply.Done());
   }
 
   /**
    * @param ordinal as in {@link #apply}
    */
-  public Outcome locate(LogEntryInfo entry, Command.LocateSend send, int ordinal) {
-    Optional<Topic> found = Topics.find(tables, send.topic());
+  public Outcome locate(LogEntryInfo entry, LocateSend send, int ordinal) {
+    Optional<Topic> found = Topics.find(tables, send.getTopic());
     if (found.isEmpty()) {
-      return Topics.notFound(send.topic());
+      return Topics.notFound(send.getTopic());
     }
     Topic topic = found.get();
     Optional<MessageIds.Place> stored =
-        messageIds.findAt(entry.timeMillis(), topic.id(), send.clientId(), send.messageId());
+        messageIds.findAt(entry.timeMillis(), topic.id(), send.getClientId(), send.getMessageId());
     if (stored.isPresent()) {
       return located(stored.get(), true);
     }
-    if (!topic.takes(send.queue()) || topic.openQueues() < send.heads()) {
+    if (!topic.takes(send.getQueue()) || topic.openQueues() < send.getHeads()) {
       return Outcome.rejected(
           Rejection.QUEUE_MOVED,
           "the queues of topic " + topic.name() + " are changing: send the message again");
     }
-    return send.position().isPresent()
-        ? bind(entry, topic, send, ordinal)
-        : Outcome.of(new Reply.Done());
+    return send.hasPosition() ? bind(entry, topic, send, ordinal) : Outcome.of(new Reply.Done());
   }
 
-  private Outcome bind(LogEntryInfo entry, Topic topic, Command.LocateSend send, int ordinal) {
-    String binder = BOUND + send.clientId();
+  private Outcome bind(LogEntryInfo entry, Topic topic, LocateSend send, int ordinal) {
+    String binder = BOUND + send.getClientId();
     Optional<MessageIds.Place> bound =
-        messageIds.findAt(entry.timeMillis(), topic.id(), binder, send.messageId());
+        messageIds.findAt(entry.timeMillis(), topic.id(), binder, send.getMessageId());
     if (bound.isPresent()) {
       return located(bound.get(), false);
     }
     Optional<Outcome> wrong =
-        checkId(binder, send.messageId()).or(() -> messageIds.checkCapacity(entry, 1));
+        checkId(binder, send.getMessageId()).or(() -> messageIds.checkCapacity(entry, 1));
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    var place = new MessageIds.Place(send.position().orElseThrow(), 0, Optional.empty());
-    messageIds.remember(entry, ordinal, topic.id(), binder, send.messageId(), place);
+    var place = new MessageIds.Place(send.getPosition(), 0, Optional.empty());
+    messageIds.remember(entry, ordinal, topic.id(), binder, send.getMessageId(), place);
     return located(place, false);
   }
 
@@ -143,18 +159,17 @@ public final class Sends {
             isStored));
   }
 
-  private static Optional<Outcome> check(List<Command.StoredId> ids) {
+  private static Optional<Outcome> check(List<StoredMessageId> ids) {
     if (ids.size() > Limits.MAX_ADOPTED_IDS) {
       return invalid(ids.size() + " message ids: expected at most " + Limits.MAX_ADOPTED_IDS);
     }
-    return ids.stream().flatMap(id -> checkId(id.clientId(), id.messageId()).stream()).findFirst();
+    return ids.stream()
+        .flatMap(id -> checkId(id.getClientId(), id.getMessageId()).stream())
+        .findFirst();
   }
 
   private Outcome appendBatch(
-      LogEntryInfo entry,
-      Command.SendMessages send,
-      Command.ProducerSequence batch,
-      Map<String, Topic> topics) {
+      LogEntryInfo entry, Send send, ProducerSequence batch, Map<String, Topic> topics) {
     var waiting = new ArrayList<String>();
     for (var run : send.runs()) {
       if (held.waits(entry, run.placing())) {
@@ -179,17 +194,15 @@ public final class Sends {
   }
 
   /** Assigns offsets to a run, or stores it as pending. */
-  private MessageIds.Place store(
-      LogEntryInfo entry, Topic topic, Command.Run sent, List<Effect> effects) {
-    Command.Run run =
-        FeatureLevels.allows(tables, Feature.RUN_CHECKSUMS) ? sent : sent.withoutChecksum();
+  private MessageIds.Place store(LogEntryInfo entry, Topic topic, Run sent, List<Effect> effects) {
+    Run run = FeatureLevels.allows(tables, Feature.RUN_CHECKSUMS) ? sent : sent.withoutChecksum();
     if (held.waits(entry, run.placing())) {
       return new MessageIds.Place(
           run.queue(), Reply.Stored.HELD, Optional.of(held.hold(entry, topic, run, effects)));
     }
     long firstOffset = queues.append(entry, topic, run, effects);
     if (topic.isLite()) {
-      lite.append(entry, topic, firstOffset, run.liteNames(), effects);
+      lite.append(entry, topic, firstOffset, run.header().getLiteNamesList(), effects);
     }
     return new MessageIds.Place(run.queue(), firstOffset, Optional.empty());
   }
@@ -204,16 +217,13 @@ public final class Sends {
   }
 
   private Outcome appendById(
-      LogEntryInfo entry,
-      Command.SendMessages send,
-      Command.ClientMessageIds ids,
-      Map<String, Topic> topics,
-      int firstOrdinal) {
+      LogEntryInfo entry, Send send, Map<String, Topic> topics, int firstOrdinal) {
+
     Optional<Outcome> full =
         messageIds
             .checkCapacity(entry, send.runs().size())
-            .filter(refusal -> needsNewIds(entry, send, ids, topics))
-            .or(() -> held.checkCapacity(newWaiting(entry, send, ids, topics)));
+            .filter(refusal -> needsNewIds(entry, send, topics))
+            .or(() -> held.checkCapacity(newWaiting(entry, send, topics)));
     if (full.isPresent()) {
       return full.get();
     }
@@ -225,15 +235,16 @@ public final class Sends {
     for (int i = 0; i < send.runs().size(); i++) {
       var run = send.runs().get(i);
       Topic topic = topics.get(run.topic());
-      String messageId = run.messageIds().get(0);
-      Optional<MessageIds.Place> known = firstCopy(entry, topic, ids.clientOf(i), run);
+      String messageId = run.header().getMessageIds(0);
+      Optional<MessageIds.Place> known = firstCopy(entry, topic, send.clientOf(i), run);
       MessageIds.Place place;
       if (known.isPresent()) {
         place = known.get();
       } else {
         allKnown = false;
         place = store(entry, topic, run, effects);
-        messageIds.remember(entry, firstOrdinal + i, topic.id(), ids.clientOf(i), messageId, place);
+        messageIds.remember(
+            entry, firstOrdinal + i, topic.id(), send.clientOf(i), messageId, place);
       }
       queuesUsed.add(place.queue());
       firstOffsets.add(place.offset());
@@ -244,17 +255,14 @@ public final class Sends {
   }
 
   /** A refused repeat would be tried until its id has expired, and then be stored twice. */
-  private boolean needsNewIds(
-      LogEntryInfo entry,
-      Command.SendMessages send,
-      Command.ClientMessageIds ids,
-      Map<String, Topic> topics) {
+  private boolean needsNewIds(LogEntryInfo entry, Send send, Map<String, Topic> topics) {
+
     if (!FeatureLevels.allows(tables, Feature.SET_LIMITS)) {
       return true;
     }
     for (int i = 0; i < send.runs().size(); i++) {
       var run = send.runs().get(i);
-      if (firstCopy(entry, topics.get(run.topic()), ids.clientOf(i), run).isEmpty()) {
+      if (firstCopy(entry, topics.get(run.topic()), send.clientOf(i), run).isEmpty()) {
         return true;
       }
     }
@@ -262,33 +270,30 @@ public final class Sends {
   }
 
   private Optional<MessageIds.Place> firstCopy(
-      LogEntryInfo entry, Topic topic, String clientId, Command.Run run) {
-    return messageIds.findAt(entry.timeMillis(), topic.id(), clientId, run.messageIds().get(0));
+      LogEntryInfo entry, Topic topic, String clientId, Run run) {
+    return messageIds.findAt(
+        entry.timeMillis(), topic.id(), clientId, run.header().getMessageIds(0));
   }
 
   /** The topic of each pending run that the command adds. */
-  private List<String> newWaiting(
-      LogEntryInfo entry,
-      Command.SendMessages send,
-      Command.ClientMessageIds ids,
-      Map<String, Topic> topics) {
+  private List<String> newWaiting(LogEntryInfo entry, Send send, Map<String, Topic> topics) {
+
     var waiting = new ArrayList<String>();
     for (int i = 0; i < send.runs().size(); i++) {
       var run = send.runs().get(i);
       if (held.waits(entry, run.placing())
-          && firstCopy(entry, topics.get(run.topic()), ids.clientOf(i), run).isEmpty()) {
+          && firstCopy(entry, topics.get(run.topic()), send.clientOf(i), run).isEmpty()) {
         waiting.add(run.topic());
       }
     }
     return waiting;
   }
 
-  private static List<Integer> queues(Command.SendMessages send) {
-    return send.runs().stream().map(Command.Run::queue).toList();
+  private static List<Integer> queues(Send send) {
+    return send.runs().stream().map(Run::queue).toList();
   }
 
-  private Optional<Outcome> check(
-      LogEntryInfo entry, Command.SendMessages send, Map<String, Topic> topics) {
+  private Optional<Outcome> check(LogEntryInfo entry, Send send, Map<String, Topic> topics) {
     if (send.runs().isEmpty() || send.runs().size() > Limits.MAX_RUNS) {
       return invalid(send.runs().size() + " runs: expected 1 to " + Limits.MAX_RUNS);
     }
@@ -329,41 +334,38 @@ public final class Sends {
     if (messages > Limits.MAX_MESSAGES && messages > maxMessages(send)) {
       return invalid(messages + " messages: expected at most " + maxMessages(send));
     }
-    Optional<Outcome> wrongIds =
-        send.dedup() instanceof Command.ClientMessageIds ids
-            ? checkIds(ids, send.runs())
-            : Optional.empty();
+    Optional<Outcome> wrongIds = send.command().hasClientId() ? checkIds(send) : Optional.empty();
     Optional<Outcome> wrong = wrongIds.or(() -> checkPlaces(entry, send, topics));
     return hasLite && wrong.isEmpty() ? lite.check(send.runs(), topics) : wrong;
   }
 
   /** A batch under one id changes the same few rows with any number of messages. */
-  private int maxMessages(Command.SendMessages send) {
+  private int maxMessages(Send send) {
     boolean isOneBatch =
-        send.dedup() instanceof Command.ClientMessageIds
+        send.command().hasClientId()
             && send.runs().size() == 1
-            && send.runs().get(0).placing().equals(Command.Placing.AT_ONCE);
+            && send.runs().get(0).placing().equals(Placing.AT_ONCE);
     return isOneBatch && FeatureLevels.allows(tables, Feature.LARGE_BATCHES)
         ? Limits.MAX_BATCH_MESSAGES
         : Limits.MAX_MESSAGES;
   }
 
   /** Rejects new messages for queues that take none. Repeats keep the queue of the first copy. */
-  private Optional<Outcome> checkPlaces(
-      LogEntryInfo entry, Command.SendMessages send, Map<String, Topic> topics) {
+  private Optional<Outcome> checkPlaces(LogEntryInfo entry, Send send, Map<String, Topic> topics) {
     for (int i = 0; i < send.runs().size(); i++) {
       var run = send.runs().get(i);
       Topic topic = topics.get(run.topic());
-      if (send.dedup() instanceof Command.ClientMessageIds ids
-          && ids.topicVersion().orElse(topic.version()) != topic.version()) {
+      if (send.command().hasClientId()
+          && send.command().hasTopicVersion()
+          && send.command().getTopicVersion() != topic.version()) {
         return Optional.of(
             Outcome.rejected(
                 Rejection.TOPIC_CHANGED, "topic " + topic.name() + " has changed: send it again"));
       }
       boolean isRepeat =
-          send.dedup() instanceof Command.ClientMessageIds ids
+          send.command().hasClientId()
               && !topic.takes(run.queue())
-              && firstCopy(entry, topic, ids.clientOf(i), run).isPresent();
+              && firstCopy(entry, topic, send.clientOf(i), run).isPresent();
       if (!topic.takes(run.queue()) && !isRepeat) {
         return Optional.of(
             Outcome.rejected(
@@ -377,17 +379,19 @@ public final class Sends {
     return Optional.empty();
   }
 
-  private static Optional<Outcome> checkIds(Command.ClientMessageIds ids, List<Command.Run> runs) {
-    if (!ids.laterClientIds().isEmpty() && ids.laterClientIds().size() != runs.size() - 1) {
+  private static Optional<Outcome> checkIds(Send send) {
+    List<Run> runs = send.runs();
+    int laterClients = send.command().getLaterClientIdsCount();
+    if (laterClients > 0 && laterClients != runs.size() - 1) {
       return invalid("client ids: expected one, or one for each run");
     }
     for (int i = 0; i < runs.size(); i++) {
       var run = runs.get(i);
       // A command may contain repeats and new messages, and the reply has one offset per run.
-      if (run.messageIds().size() != 1) {
+      if (run.header().getMessageIdsCount() != 1) {
         return invalid("a run told by message ids: expected one message with its id");
       }
-      Optional<Outcome> wrong = checkId(ids.clientOf(i), run.messageIds().get(0));
+      Optional<Outcome> wrong = checkId(send.clientOf(i), run.header().getMessageIds(0));
       if (wrong.isPresent()) {
         return wrong;
       }

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Outcome;
@@ -14,6 +13,7 @@ import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.SubscriptionsInherited;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.TreeSet;
@@ -98,12 +98,12 @@ public final class AddedQueues {
             queue -> tables.put(Table.CATALOG, Keys.inheritsFrom(topic.id()), Rows.int64(queue)));
   }
 
-  public Outcome inherited(Command.SubscriptionsInherited command) {
+  public Outcome inherited(SubscriptionsInherited command) {
     // A later version may have added a queue that the other groups did not know when they answered.
-    if (Topics.find(tables, command.topicId())
-        .filter(topic -> topic.version() == command.version())
+    if (Topics.find(tables, command.getTopicId())
+        .filter(topic -> topic.version() == command.getVersion())
         .isPresent()) {
-      deleteIfPresent(Keys.inheritsFrom(command.topicId()));
+      deleteIfPresent(Keys.inheritsFrom(command.getTopicId()));
     }
     return Outcome.of(new Reply.Done());
   }

@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
@@ -18,6 +17,10 @@ import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.OldestRows;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.CatalogueFollowed;
+import io.keelmq.v1.log.DrainBrokerGroup;
+import io.keelmq.v1.log.PutBrokerGroups;
+import io.keelmq.v1.log.RemoveBrokerGroup;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -52,18 +55,18 @@ public final class Catalogue {
     this.deletionsByAge = new OldestRows(tables, Table.CATALOG, Keys.prefix('D'));
   }
 
-  public Outcome put(LogEntryInfo entry, Command.PutBrokerGroups command) {
+  public Outcome put(LogEntryInfo entry, PutBrokerGroups command) {
     BrokerGroups known = CatalogueRows.groups(tables);
     Optional<Outcome> wrong = check(command).or(() -> check(known, command));
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    if (command.names().size() <= known.names().size()) {
+    if (command.getBrokerGroupsCount() <= known.names().size()) {
       // A repeat, or an older list.
       return Outcome.of(new Reply.Done());
     }
-    put(new BrokerGroups(command.names(), command.self(), known.stages()));
-    if (command.self() == 0) {
+    put(new BrokerGroups(command.getBrokerGroupsList(), command.getSelf(), known.stages()));
+    if (command.getSelf() == 0) {
       begin(entry);
       Progress now = CatalogueRows.progress(tables);
       put(
@@ -73,14 +76,14 @@ public final class Catalogue {
     return Outcome.of(new Reply.Done());
   }
 
-  private static Optional<Outcome> check(Command.PutBrokerGroups command) {
-    List<String> names = command.names();
+  private static Optional<Outcome> check(PutBrokerGroups command) {
+    List<String> names = command.getBrokerGroupsList();
     if (names.isEmpty() || names.size() > Limits.MAX_BROKER_GROUPS) {
       return invalid(names.size() + " broker groups: expected 1 to " + Limits.MAX_BROKER_GROUPS);
     }
-    if (command.self() < 0 || command.self() >= names.size()) {
+    if (command.getSelf() < 0 || command.getSelf() >= names.size()) {
       return invalid(
-          "broker group number " + command.self() + ": expected 0 to " + (names.size() - 1));
+          "broker group number " + command.getSelf() + ": expected 0 to " + (names.size() - 1));
     }
     return checkNames(names);
   }
@@ -102,26 +105,26 @@ public final class Catalogue {
         : Optional.empty();
   }
 
-  private Optional<Outcome> check(BrokerGroups known, Command.PutBrokerGroups command) {
-    int both = Math.min(known.names().size(), command.names().size());
-    if (!known.names().subList(0, both).equals(command.names().subList(0, both))) {
+  private Optional<Outcome> check(BrokerGroups known, PutBrokerGroups command) {
+    int both = Math.min(known.names().size(), command.getBrokerGroupsCount());
+    if (!known.names().subList(0, both).equals(command.getBrokerGroupsList().subList(0, both))) {
       return invalid(
           "the broker groups are "
               + known.names()
               + ", not "
-              + command.names()
+              + command.getBrokerGroupsList()
               + ": groups can only be added at the end, because each keeps its number");
     }
-    if (!known.names().isEmpty() && known.self() != command.self()) {
+    if (!known.names().isEmpty() && known.self() != command.getSelf()) {
       return invalid(
           "this broker group has number " + known.self() + ", which cannot become another one");
     }
-    return command.self() > 0 && CatalogueRows.progress(tables).begun() > 0
+    return command.getSelf() > 0 && CatalogueRows.progress(tables).begun() > 0
         ? invalid("this broker group has spread topics of its own, so it can only be the first one")
         : Optional.empty();
   }
 
-  public Outcome drain(LogEntryInfo entry, Command.DrainBrokerGroup command) {
+  public Outcome drain(LogEntryInfo entry, DrainBrokerGroup command) {
     BrokerGroups known = CatalogueRows.groups(tables);
     Optional<Outcome> wrong = checkIsFirst().or(() -> check(known, command));
     if (wrong.isPresent()) {
@@ -130,14 +133,14 @@ public final class Catalogue {
     setStage(
         entry,
         known,
-        command.brokerGroup(),
-        command.drained() ? RemovalStage.DRAINED : RemovalStage.OPEN);
+        command.getBrokerGroup(),
+        command.getDrained() ? RemovalStage.DRAINED : RemovalStage.OPEN);
     return Outcome.of(new Reply.Done());
   }
 
-  public Outcome remove(LogEntryInfo entry, Command.RemoveBrokerGroup command) {
+  public Outcome remove(LogEntryInfo entry, RemoveBrokerGroup command) {
     BrokerGroups known = CatalogueRows.groups(tables);
-    String name = command.brokerGroup();
+    String name = command.getBrokerGroup();
     if (known.names().indexOf(name) < 1 || known.stage(name) == RemovalStage.OPEN) {
       return Outcome.rejected(
           Rejection.INVALID,
@@ -146,7 +149,7 @@ public final class Catalogue {
               + " cannot be removed: expected a drained group other than the first one");
     }
     if (!known.stage(name).stays()
-        || command.checkedVersion() == CatalogueRows.progress(tables).version()) {
+        || command.getCheckedVersion() == CatalogueRows.progress(tables).version()) {
       boolean isNamed =
           Topics.all(tables).stream()
               .flatMap(topic -> topic.spread().stream())
@@ -169,26 +172,26 @@ public final class Catalogue {
             now.begun(), entry.index(), now.groupsVersion(), now.forgotten(), now.deletions()));
   }
 
-  private static Optional<Outcome> check(BrokerGroups known, Command.DrainBrokerGroup command) {
-    if (!known.staying().contains(command.brokerGroup())) {
+  private static Optional<Outcome> check(BrokerGroups known, DrainBrokerGroup command) {
+    if (!known.staying().contains(command.getBrokerGroup())) {
       return invalid(
           "there is no broker group "
-              + command.brokerGroup()
+              + command.getBrokerGroup()
               + ": the cluster has "
               + known.staying());
     }
-    return command.drained() && known.open().equals(List.of(command.brokerGroup()))
+    return command.getDrained() && known.open().equals(List.of(command.getBrokerGroup()))
         ? invalid("all other broker groups are drained, and one has to take new messages")
         : Optional.empty();
   }
 
-  public Outcome followed(Command.CatalogueFollowed command) {
+  public Outcome followed(CatalogueFollowed command) {
     Optional<Outcome> refusal = checkFollows();
     if (refusal.isPresent()) {
       return refusal.get();
     }
-    if (!hasFollowed(command.version())) {
-      put(new Progress(0, command.version(), 0, 0, 0));
+    if (!hasFollowed(command.getVersion())) {
+      put(new Progress(0, command.getVersion(), 0, 0, 0));
     }
     return Outcome.of(new Reply.Done());
   }

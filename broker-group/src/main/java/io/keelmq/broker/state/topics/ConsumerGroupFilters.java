@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -18,6 +17,7 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.UpdateFilters;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -66,14 +66,15 @@ public final class ConsumerGroupFilters {
     return filters;
   }
 
-  public Outcome update(LogEntryInfo entry, Command.UpdateFilters command) {
-    Optional<Topic> topic = Topics.find(tables, command.topic());
+  public Outcome update(LogEntryInfo entry, UpdateFilters command) {
+    List<FilterText> joined = FilterText.allOf(command.getJoinedList());
+    Optional<Topic> topic = Topics.find(tables, command.getTopic());
     if (topic.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(command.getTopic());
     }
-    Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.consumerGroup());
+    Optional<ConsumerGroup> group = ConsumerGroups.findNamed(tables, command.getConsumerGroup());
     Optional<Outcome> wrong =
-        ConsumerGroups.checkLeases(command.consumerGroup(), group).or(() -> check(command));
+        ConsumerGroups.checkLeases(command.getConsumerGroup(), group).or(() -> check(command));
     if (wrong.isPresent()) {
       return wrong.get();
     }
@@ -85,19 +86,19 @@ public final class ConsumerGroupFilters {
       known.put(filter.text(), filter);
       byNumber.put(filter.number(), filter);
     }
-    long added = command.joined().stream().filter(text -> !known.containsKey(text)).count();
+    long added = joined.stream().filter(text -> !known.containsKey(text)).count();
     if (known.size() + added > Limits.MAX_FILTERS_PER_GROUP) {
       return tooMany(command, known.size());
     }
-    join(command.joined(), known, topicId, groupId);
-    for (int number : command.left()) {
+    join(joined, known, topicId, groupId);
+    for (int number : command.getLeftList()) {
       GroupFilter filter = byNumber.get(number);
       if (filter != null) {
         put(topicId, groupId, filter.leftAt(entry.timeMillis()));
       }
     }
     long keepMillis = group.get().settings().filterKeepMillis();
-    for (int number : command.expired()) {
+    for (int number : command.getExpiredList()) {
       GroupFilter filter = byNumber.get(number);
       // Since the leader checked, a client may have returned, or the setting may have changed.
       if (filter != null
@@ -135,15 +136,15 @@ public final class ConsumerGroupFilters {
         LeaseRows.filter(filter));
   }
 
-  private static Optional<Outcome> check(Command.UpdateFilters command) {
-    int changes = command.joined().size() + command.left().size() + command.expired().size();
+  private static Optional<Outcome> check(UpdateFilters command) {
+    int changes = command.getJoinedCount() + command.getLeftCount() + command.getExpiredCount();
     if (changes > Limits.MAX_FILTER_CHANGES) {
       return Optional.of(
           Outcome.rejected(
               Rejection.INVALID,
               changes + " changes of filters: expected at most " + Limits.MAX_FILTER_CHANGES));
     }
-    for (FilterText text : command.joined()) {
+    for (FilterText text : FilterText.allOf(command.getJoinedList())) {
       if (text.expression().length() > Limits.MAX_FILTER_EXPRESSION) {
         return Optional.of(
             Outcome.rejected(
@@ -157,15 +158,15 @@ public final class ConsumerGroupFilters {
     return Optional.empty();
   }
 
-  private static Outcome tooMany(Command.UpdateFilters command, int known) {
+  private static Outcome tooMany(UpdateFilters command, int known) {
     return Outcome.rejected(
         Rejection.TOO_MANY,
         "consumer group "
-            + command.consumerGroup()
+            + command.getConsumerGroup()
             + " has "
             + known
             + " different filters at topic "
-            + command.topic()
+            + command.getTopic()
             + ", at most "
             + Limits.MAX_FILTERS_PER_GROUP
             + " are allowed: use another consumer group, or wait until filters without clients"

@@ -1,7 +1,7 @@
 package io.keelmq.broker.state.topics;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
@@ -33,10 +33,29 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.AlterConsumerGroup;
+import io.keelmq.v1.log.AssignPops;
+import io.keelmq.v1.log.CommitOffsets;
+import io.keelmq.v1.log.DeleteConsumerGroup;
+import io.keelmq.v1.log.EarlierQueuesConsumed;
+import io.keelmq.v1.log.EndSubscription;
+import io.keelmq.v1.log.ImportOffsets;
+import io.keelmq.v1.log.InheritSubscription;
+import io.keelmq.v1.log.LogQueueOffset;
+import io.keelmq.v1.log.NotePull;
+import io.keelmq.v1.log.PauseConsumerGroup;
+import io.keelmq.v1.log.PutConsumerGroup;
+import io.keelmq.v1.log.SeekOffsets;
+import io.keelmq.v1.log.SetOffsets;
+import io.keelmq.v1.log.StartOffsets;
+import io.keelmq.v1.log.StartSubscription;
+import io.keelmq.v1.log.SubscribeGroup;
+import io.keelmq.v1.log.SubscriptionAnnounced;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
@@ -109,41 +128,42 @@ public final class ConsumerGroups {
         : Optional.of(noLeases(name));
   }
 
-  public Outcome create(LogEntryInfo entry, Command.CreateConsumerGroup command) {
-    Optional<Outcome> invalid = check(command.settings());
+  public Outcome create(LogEntryInfo entry, PutConsumerGroup command) {
+    ConsumerGroupSettings settings = ConsumerGroupSettings.of(command);
+    Optional<Outcome> invalid = check(settings);
     if (invalid.isPresent()) {
       return invalid.get();
     }
-    Optional<GroupRow> present = find(tables, command.consumerGroup());
+    Optional<GroupRow> present = find(tables, command.getConsumerGroup());
     if (present.isEmpty()) {
       return make(
               entry,
-              command.consumerGroup(),
-              command.settings(),
+              command.getConsumerGroup(),
+              settings,
               Capacities.limitOfShared(tables, Capacity.CONSUMER_GROUPS))
           .orElseGet(() -> Outcome.of(new Reply.Done()));
     }
     if (kindFollowsUse()) {
       if (isUnused(tables, present.get()) && present.get().kind() == ConsumptionKind.OFFSET) {
-        put(entry, command.consumerGroup(), present.get().id(), command.settings());
+        put(entry, command.getConsumerGroup(), present.get().id(), settings);
         return Outcome.of(new Reply.Done());
       }
       // The group was created without a kind, and took the kind that its first consumer needed.
-      if (command.settings().equals(ConsumerGroupSettings.of(ConsumptionKind.OFFSET))
+      if (settings.equals(ConsumerGroupSettings.of(ConsumptionKind.OFFSET))
           && isOfFirstConsumer(present.get().settings())) {
         return Outcome.of(new Reply.Done());
       }
     }
-    if (command.settings().kind() == ConsumptionKind.OFFSET && copiesKindOffset()) {
-      return takeForOffsets(entry, command.consumerGroup())
+    if (settings.kind() == ConsumptionKind.OFFSET && copiesKindOffset()) {
+      return takeForOffsets(entry, command.getConsumerGroup())
           .orElseGet(() -> Outcome.of(new Reply.Done()));
     }
-    return isSame(present.get().settings(), command.settings())
+    return isSame(present.get().settings(), settings)
         ? Outcome.of(new Reply.Done())
         : Outcome.rejected(
             Rejection.CONSUMER_GROUP_EXISTS,
             "consumer group "
-                + command.consumerGroup()
+                + command.getConsumerGroup()
                 + " exists and is "
                 + present.get().settings().describe()
                 + ": delete it first, or take its settings");
@@ -177,17 +197,17 @@ public final class ConsumerGroups {
             || wanted.retryDelaysMillis().equals(present.retryDelaysMillis()));
   }
 
-  public Outcome alter(LogEntryInfo entry, Command.AlterConsumerGroup command) {
-    Optional<GroupRow> found = find(tables, command.consumerGroup());
+  public Outcome alter(LogEntryInfo entry, AlterConsumerGroup command) {
+    Optional<GroupRow> found = find(tables, command.getConsumerGroup());
     if (found.isEmpty()) {
-      return notFound(command.consumerGroup());
+      return notFound(command.getConsumerGroup());
     }
     ConsumerGroupSettings settings = found.get().settings();
     if (settings.kind() != ConsumptionKind.LEASE) {
       return Outcome.rejected(
           Rejection.CONSUMER_GROUP_KIND_CONFLICT,
           "consumer group "
-              + command.consumerGroup()
+              + command.getConsumerGroup()
               + " is of kind offset, which has neither filters nor attempts");
     }
     ConsumerGroupSettings altered = settings.with(command);
@@ -195,7 +215,7 @@ public final class ConsumerGroups {
     if (invalid.isPresent()) {
       return invalid.get();
     }
-    put(entry, command.consumerGroup(), found.get().id(), altered);
+    put(entry, command.getConsumerGroup(), found.get().id(), altered);
     return Outcome.of(new Reply.Done());
   }
 
@@ -315,8 +335,8 @@ public final class ConsumerGroups {
         : Optional.empty();
   }
 
-  public Outcome assignPops(LogEntryInfo entry, Command.AssignPops command) {
-    String name = command.consumerGroup();
+  public Outcome assignPops(LogEntryInfo entry, AssignPops command) {
+    String name = command.getConsumerGroup();
     Optional<Outcome> refusal = checkLeases(name, findNamed(tables, name));
     if (refusal.isPresent()) {
       return refusal.get();
@@ -326,125 +346,126 @@ public final class ConsumerGroups {
     return Outcome.of(new Reply.Done());
   }
 
-  public Outcome pause(LogEntryInfo entry, Command.PauseConsumerGroup command) {
-    Optional<GroupRow> found = find(tables, command.consumerGroup());
+  public Outcome pause(LogEntryInfo entry, PauseConsumerGroup command) {
+    Optional<GroupRow> found = find(tables, command.getConsumerGroup());
     if (found.isEmpty()) {
-      return notFound(command.consumerGroup());
+      return notFound(command.getConsumerGroup());
     }
     GroupRow group = found.get();
-    Pause by = command.ofUpdate() ? Pause.BY_UPDATE : Pause.BY_OPERATOR;
-    Pause pause = command.paused() ? by : Pause.NONE;
-    if (group.pause() == pause || (command.ofUpdate() && group.pause() == Pause.BY_OPERATOR)) {
+    Pause by = command.getOfUpdate() ? Pause.BY_UPDATE : Pause.BY_OPERATOR;
+    Pause pause = command.getPaused() ? by : Pause.NONE;
+    if (group.pause() == pause || (command.getOfUpdate() && group.pause() == Pause.BY_OPERATOR)) {
       return Outcome.of(new Reply.Done());
     }
     put(
         entry,
-        command.consumerGroup(),
+        command.getConsumerGroup(),
         new GroupRow(group.id(), group.settings(), pause, group.assignsPops()));
     return new Outcome(
         new Reply.Done(),
-        command.paused() ? List.of() : List.of(new Effect.GroupResumed(group.id())));
+        command.getPaused() ? List.of() : List.of(new Effect.GroupResumed(group.id())));
   }
 
-  public Outcome delete(LogEntryInfo entry, Command.DeleteConsumerGroup command) {
-    Optional<GroupRow> found = find(tables, command.consumerGroup());
-    if (command.catalogueVersion().isPresent()) {
+  public Outcome delete(LogEntryInfo entry, DeleteConsumerGroup command) {
+    Optional<GroupRow> found = find(tables, command.getConsumerGroup());
+    if (command.hasCatalogueVersion()) {
       Optional<Outcome> refusal = catalogue.checkFollows();
       if (refusal.isPresent()) {
         return refusal.get();
       }
-      if (found.isEmpty() || catalogue.hasFollowed(command.catalogueVersion().getAsLong())) {
+      if (found.isEmpty() || catalogue.hasFollowed(command.getCatalogueVersion())) {
         return Outcome.of(new Reply.Done());
       }
     }
     if (found.isEmpty()) {
-      return notFound(command.consumerGroup());
+      return notFound(command.getConsumerGroup());
     }
     long id = found.get().id();
-    catalogue.deleted(entry, CatalogueRows.Kind.CONSUMER_GROUP, id, command.consumerGroup());
-    tables.delete(Table.CATALOG, Keys.group(command.consumerGroup()));
+    catalogue.deleted(entry, CatalogueRows.Kind.CONSUMER_GROUP, id, command.getConsumerGroup());
+    tables.delete(Table.CATALOG, Keys.group(command.getConsumerGroup()));
     tables.delete(Table.CATALOG, Keys.groupName(id));
-    noteBinding(command.consumerGroup(), found.get().settings().lite(), Optional.empty());
+    noteBinding(command.getConsumerGroup(), found.get().settings().lite(), Optional.empty());
     counters.add(Counters.CONSUMER_GROUPS, -1);
-    var effects = new ArrayList<Effect>(retryTopics.delete(entry, command.consumerGroup()));
+    var effects = new ArrayList<Effect>(retryTopics.delete(entry, command.getConsumerGroup()));
     effects.add(deadlines.add(new Deadline(entry.timeMillis(), Kind.SWEEP_CONSUMER_GROUP, id, 0)));
     return new Outcome(new Reply.Done(), effects);
   }
 
-  public Outcome commit(LogEntryInfo entry, Command.CommitOffsets command) {
-    Optional<Topic> topic = Topics.find(tables, command.topic());
+  public Outcome commit(LogEntryInfo entry, CommitOffsets command) {
+    Optional<Topic> topic = Topics.find(tables, command.getTopic());
     if (topic.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(command.getTopic());
     }
-    Optional<Outcome> wrong = check(topic.get(), command.offsets());
+    Optional<Outcome> wrong = check(topic.get(), command.getOffsetsList());
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    Optional<GroupRow> group = find(tables, command.consumerGroup());
+    Optional<GroupRow> group = find(tables, command.getConsumerGroup());
     boolean takesKind = group.isPresent() && mayTake(group.get(), ConsumptionKind.OFFSET);
     if (group.isPresent() && group.get().kind() != ConsumptionKind.OFFSET && !takesKind) {
-      return kindConflict(command.consumerGroup());
+      return kindConflict(command.getConsumerGroup());
     }
     long epoch =
         group.map(row -> Subscriptions.epoch(tables, row.id(), topic.get().id())).orElse(0L);
-    if (command.epoch() != epoch) {
+    if (command.getEpoch() != epoch) {
       return Outcome.rejected(
           Rejection.EPOCH_FENCED,
           "consumer group "
-              + command.consumerGroup()
+              + command.getConsumerGroup()
               + " is in epoch "
               + epoch
               + " at topic "
-              + command.topic()
+              + command.getTopic()
               + ", not "
-              + command.epoch()
+              + command.getEpoch()
               + ": it was moved; read its offsets again");
     }
     if (group.isEmpty()) {
       Optional<Outcome> refused =
-          make(entry, command.consumerGroup(), ConsumerGroupSettings.of(ConsumptionKind.OFFSET));
+          make(entry, command.getConsumerGroup(), ConsumerGroupSettings.of(ConsumptionKind.OFFSET));
       if (refused.isPresent()) {
         return refused.get();
       }
     }
-    long groupId = find(tables, command.consumerGroup()).orElseThrow().id();
+    long groupId = find(tables, command.getConsumerGroup()).orElseThrow().id();
     if (takesKind) {
       put(
           entry,
-          command.consumerGroup(),
+          command.getConsumerGroup(),
           groupId,
           ConsumerGroupSettings.of(ConsumptionKind.OFFSET));
     }
-    subscriptions.subscribe(topic.get(), findNamed(tables, command.consumerGroup()).orElseThrow());
-    for (var target : command.offsets()) {
-      byte[] key = Keys.committed(topic.get().id(), groupId, target.queue());
+    subscriptions.subscribe(
+        topic.get(), findNamed(tables, command.getConsumerGroup()).orElseThrow());
+    for (var target : command.getOffsetsList()) {
+      byte[] key = Keys.committed(topic.get().id(), groupId, target.getQueue());
       long before = Rows.int64(tables.get(Table.CATALOG, key), -1);
-      if (target.offset() > before) {
+      if (target.getOffset() > before) {
         if (before >= 0) {
           // A reader names no group when it reads, so only its commits show what it has got.
-          var at = new Subscription(topic.get().id(), groupId, target.queue());
+          var at = new Subscription(topic.get().id(), groupId, target.getQueue());
           missed.countUnread(at, before);
           if (topic.get().isLite()) {
-            missed.passExpired(at, before, target.offset(), entry.timeMillis());
+            missed.passExpired(at, before, target.getOffset(), entry.timeMillis());
           }
         }
-        putOffset(topic.get(), groupId, target.queue(), target.offset());
+        putOffset(topic.get(), groupId, target.getQueue(), target.getOffset());
       }
     }
     return new Outcome(new Reply.Done(), retryTopics.committed(entry, topic.get(), groupId));
   }
 
-  public Outcome set(LogEntryInfo entry, Command.SetOffsets command) {
-    String name = command.consumerGroup();
-    Optional<Topic> found = Topics.find(tables, command.topic());
+  public Outcome set(LogEntryInfo entry, SetOffsets command) {
+    String name = command.getConsumerGroup();
+    Optional<Topic> found = Topics.find(tables, command.getTopic());
     // Consumers commit the start of their retry queue before it has its first message.
-    if (found.isEmpty() && !command.topic().equals(Names.RETRIES + name)) {
-      return Topics.notFound(command.topic());
+    if (found.isEmpty() && !command.getTopic().equals(Names.RETRIES + name)) {
+      return Topics.notFound(command.getTopic());
     }
-    if (command.commits().size() > Limits.MAX_QUEUES) {
+    if (command.getCommitsCount() > Limits.MAX_QUEUES) {
       return Outcome.rejected(
           Rejection.INVALID,
-          command.commits().size() + " offsets: expected at most " + Limits.MAX_QUEUES);
+          command.getCommitsCount() + " offsets: expected at most " + Limits.MAX_QUEUES);
     }
     Optional<Outcome> refusal = takeForOffsets(entry, name);
     if (refusal.isPresent() || found.isEmpty()) {
@@ -453,34 +474,36 @@ public final class ConsumerGroups {
     Topic topic = found.get();
     ConsumerGroup group = findNamed(tables, name).orElseThrow();
     long epoch = Subscriptions.epoch(tables, group.id(), topic.id());
-    List<Command.Commit> valid =
-        command.commits().stream()
-            .filter(commit -> commit.epoch() == epoch || commit.epoch() == Command.Commit.ANY_EPOCH)
+    List<SetOffsets.Commit> valid =
+        command.getCommitsList().stream()
+            .filter(commit -> commit.getEpoch() == epoch || commit.getEpoch() == Commands.ANY_EPOCH)
             .filter(
                 commit ->
-                    commit.topicId() == topic.id() || commit.topicId() == Command.Commit.ANY_TOPIC)
-            .filter(commit -> topic.has(commit.queue()) && commit.offset() >= 0)
+                    commit.getTopicId() == topic.id() || commit.getTopicId() == Commands.ANY_TOPIC)
+            .filter(commit -> topic.has(commit.getQueue()) && commit.getOffset() >= 0)
             .filter(
                 commit ->
-                    commit.offset() <= Queues.find(tables, topic.id(), commit.queue()).endOffset())
+                    commit.getOffset()
+                        <= Queues.find(tables, topic.id(), commit.getQueue()).endOffset())
             .toList();
     if (valid.isEmpty()) {
       return Outcome.of(new Reply.Done());
     }
     subscriptions.subscribe(topic, group);
     boolean isOfRetries = RetryTopics.isPart(tables, topic);
-    for (Command.Commit commit : valid) {
+    for (SetOffsets.Commit commit : valid) {
       // Retries are trimmed when they are consumed, so a late commit must not count them as lost.
-      long least = isOfRetries ? Queues.find(tables, topic.id(), commit.queue()).firstOffset() : 0;
-      long offset = Math.max(least, commit.offset());
-      var at = new Subscription(topic.id(), group.id(), commit.queue());
+      long least =
+          isOfRetries ? Queues.find(tables, topic.id(), commit.getQueue()).firstOffset() : 0;
+      long offset = Math.max(least, commit.getOffset());
+      var at = new Subscription(topic.id(), group.id(), commit.getQueue());
       long before = MissedMessages.position(tables, at, group);
       if (offset < before) {
         missed.replays(at, before);
       } else if (topic.isLite() && starts.hasCommit(at)) {
         missed.passExpired(at, before, offset, entry.timeMillis());
       }
-      putOffset(topic, group.id(), commit.queue(), offset);
+      putOffset(topic, group.id(), commit.getQueue(), offset);
     }
     return new Outcome(new Reply.Done(), retryTopics.committed(entry, topic, group.id()));
   }
@@ -524,45 +547,45 @@ public final class ConsumerGroups {
                         + " is of kind lease, and this consumer needs kind offset: use another group, or run keelmq group convert"));
   }
 
-  public Outcome subscribe(LogEntryInfo entry, Command.SubscribeGroup command) {
+  public Outcome subscribe(LogEntryInfo entry, SubscribeGroup command) {
     return subscribe(
         entry,
-        command.consumerGroup(),
-        command.topic(),
+        command.getConsumerGroup(),
+        command.getTopic(),
         (topic, group) -> {
           subscriptions.subscribe(topic, group);
           return List.of();
         });
   }
 
-  public Outcome start(LogEntryInfo entry, Command.StartOffsets command) {
+  public Outcome start(LogEntryInfo entry, StartOffsets command) {
     return inQueue(
         entry,
-        command.consumerGroup(),
-        command.topic(),
-        command.queue(),
+        command.getConsumerGroup(),
+        command.getTopic(),
+        command.getQueue(),
         (topic, group) -> {
           subscriptions.subscribe(topic, group, entry.timeMillis());
-          starts.asked(new Subscription(topic.id(), group.id(), command.queue()));
+          starts.asked(new Subscription(topic.id(), group.id(), command.getQueue()));
         });
   }
 
-  public Outcome notePull(LogEntryInfo entry, Command.NotePull command) {
+  public Outcome notePull(LogEntryInfo entry, NotePull command) {
     return inQueue(
         entry,
-        command.consumerGroup(),
-        command.topic(),
-        command.queue(),
+        command.getConsumerGroup(),
+        command.getTopic(),
+        command.getQueue(),
         (topic, group) -> {
-          long end = Queues.find(tables, topic.id(), command.queue()).endOffset();
-          if (command.epoch() == Subscriptions.epoch(tables, group.id(), topic.id())
-              && command.offset() >= 0) {
-            var at = new Subscription(topic.id(), group.id(), command.queue());
+          long end = Queues.find(tables, topic.id(), command.getQueue()).endOffset();
+          if (command.getEpoch() == Subscriptions.epoch(tables, group.id(), topic.id())
+              && command.getOffset() >= 0) {
+            var at = new Subscription(topic.id(), group.id(), command.getQueue());
             if (starts.hasCommit(at)) {
               missed.fetched(
-                  at, Math.max(command.offset(), MissedMessages.position(tables, at, group)));
+                  at, Math.max(command.getOffset(), MissedMessages.position(tables, at, group)));
             }
-            starts.pulled(at, Math.min(command.offset(), end));
+            starts.pulled(at, Math.min(command.getOffset(), end));
           }
         });
   }
@@ -589,21 +612,23 @@ public final class ConsumerGroups {
     return Outcome.of(new Reply.Done());
   }
 
-  public Outcome start(LogEntryInfo entry, Command.StartSubscription command) {
-    Optional<Outcome> wrong = checkStart(command.startMillis());
+  public Outcome start(LogEntryInfo entry, StartSubscription command) {
+    OptionalLong youngMillis =
+        command.hasYoungMillis() ? OptionalLong.of(command.getYoungMillis()) : OptionalLong.empty();
+    Optional<Outcome> wrong = checkStart(command.getStartMillis());
     if (wrong.isPresent()) {
       return wrong.get();
     }
     // A late announcement must not bring a deleted group back.
-    if (command.startMillis() > 0 && find(tables, command.consumerGroup()).isEmpty()) {
-      return notFound(command.consumerGroup());
+    if (command.getStartMillis() > 0 && find(tables, command.getConsumerGroup()).isEmpty()) {
+      return notFound(command.getConsumerGroup());
     }
     return subscribe(
         entry,
-        command.consumerGroup(),
-        command.topic(),
+        command.getConsumerGroup(),
+        command.getTopic(),
         (topic, group) ->
-            subscriptions.start(entry, topic, group, command.startMillis(), command.youngMillis()));
+            subscriptions.start(entry, topic, group, command.getStartMillis(), youngMillis));
   }
 
   private static Optional<Outcome> checkStart(long millis) {
@@ -677,21 +702,21 @@ public final class ConsumerGroups {
         .or(() -> checkLostBinding(tables, lite, name));
   }
 
-  public Outcome announced(Command.SubscriptionAnnounced command) {
+  public Outcome announced(SubscriptionAnnounced command) {
     // A tentative start was never announced, so the command is about an earlier subscription.
     boolean isLate =
-        Subscriptions.isStartTentative(tables, command.groupId(), command.topicId())
-            && Topics.find(tables, command.topicId()).isPresent()
-            && find(tables, command.groupId()).isPresent();
+        Subscriptions.isStartTentative(tables, command.getConsumerGroupId(), command.getTopicId())
+            && Topics.find(tables, command.getTopicId()).isPresent()
+            && find(tables, command.getConsumerGroupId()).isPresent();
     if (!isLate) {
-      subscriptions.announced(command.topicId(), command.groupId());
+      subscriptions.announced(command.getTopicId(), command.getConsumerGroupId());
     }
     return Outcome.of(new Reply.Done());
   }
 
-  public Outcome end(LogEntryInfo entry, Command.EndSubscription command) {
-    Optional<Topic> topic = Topics.find(tables, command.topic());
-    Optional<ConsumerGroup> group = findNamed(tables, command.consumerGroup());
+  public Outcome end(LogEntryInfo entry, EndSubscription command) {
+    Optional<Topic> topic = Topics.find(tables, command.getTopic());
+    Optional<ConsumerGroup> group = findNamed(tables, command.getConsumerGroup());
     return new Outcome(
         new Reply.Done(),
         topic.isPresent() && group.isPresent()
@@ -699,55 +724,58 @@ public final class ConsumerGroups {
             : List.of());
   }
 
-  public Outcome inherit(LogEntryInfo entry, Command.InheritSubscription command) {
-    if (command.startQueues() < 0 || command.startQueues() > Limits.MAX_QUEUES) {
+  public Outcome inherit(LogEntryInfo entry, InheritSubscription command) {
+    ConsumptionKind kind = ConsumptionKind.ofCode(command.getKindValue());
+    if (command.getStartQueues() < 0 || command.getStartQueues() > Limits.MAX_QUEUES) {
       return Outcome.rejected(
-          Rejection.INVALID, command.startQueues() + " queues: expected 0 to " + Limits.MAX_QUEUES);
+          Rejection.INVALID,
+          command.getStartQueues() + " queues: expected 0 to " + Limits.MAX_QUEUES);
     }
-    Optional<Outcome> wrong = checkStart(command.startMillis());
+    Optional<Outcome> wrong = checkStart(command.getStartMillis());
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    OptionalInt inheritsFrom = AddedQueues.inheritsFrom(tables, command.topicId());
+    OptionalInt inheritsFrom = AddedQueues.inheritsFrom(tables, command.getTopicId());
     if (inheritsFrom.isEmpty()) {
       return Outcome.of(new Reply.Done());
     }
-    String name = command.consumerGroup();
+    String name = command.getConsumerGroup();
     Optional<GroupRow> group = find(tables, name);
     if (group.isEmpty()) {
       return notFound(name);
     }
-    if (group.get().kind() != command.kind()) {
+    if (group.get().kind() != kind) {
       // Whatever its settings: the group is in use with the other kind elsewhere.
       if (!isUnused(tables, group.get())) {
-        return command.kind() == ConsumptionKind.LEASE ? noLeases(name) : kindConflict(name);
+        return kind == ConsumptionKind.LEASE ? noLeases(name) : kindConflict(name);
       }
-      put(entry, name, group.get().id(), ConsumerGroupSettings.of(command.kind()));
+      put(entry, name, group.get().id(), ConsumerGroupSettings.of(kind));
     }
     return new Outcome(
         new Reply.Done(),
         subscriptions.inherit(
             entry,
-            Topics.find(tables, command.topicId()).orElseThrow(),
+            Topics.find(tables, command.getTopicId()).orElseThrow(),
             findNamed(tables, name).orElseThrow(),
             inheritsFrom.getAsInt(),
-            command.startQueues(),
-            command.startMillis()));
+            command.getStartQueues(),
+            command.getStartMillis()));
   }
 
-  public Outcome earlierConsumed(Command.EarlierQueuesConsumed command) {
-    Subscription at = command.at();
+  public Outcome earlierConsumed(EarlierQueuesConsumed command) {
+    Subscription at =
+        new Subscription(command.getTopicId(), command.getConsumerGroupId(), command.getQueue());
     // No sweep would find a row that is written after its topic or group was deleted.
     if (Topics.find(tables, at.topicId()).isPresent() && find(tables, at.groupId()).isPresent()) {
-      subscriptions.earlierConsumed(at, command.generation());
+      subscriptions.earlierConsumed(at, command.getGeneration());
     }
     return Outcome.of(new Reply.Done());
   }
 
-  public Outcome importOffsets(Command.ImportOffsets command) {
+  public Outcome importOffsets(ImportOffsets command) {
     return importInto(
-        command.consumerGroup(),
-        command.topic(),
+        command.getConsumerGroup(),
+        command.getTopic(),
         (topic, group) -> {
           if (Subscriptions.exists(tables, group.id(), topic.id())) {
             return Outcome.rejected(
@@ -755,12 +783,16 @@ public final class ConsumerGroups {
                 "consumer group " + group.name() + " has begun to consume topic " + topic.name());
           }
           Optional<Outcome> wrong =
-              command.offsets().isEmpty() ? Optional.empty() : check(topic, command.offsets());
+              command.getOffsetsList().isEmpty()
+                  ? Optional.empty()
+                  : check(topic, command.getOffsetsList());
           if (wrong.isPresent()) {
             return wrong.get();
           }
           subscriptions.startImport(topic, group);
-          command.offsets().forEach(to -> putOffset(topic, group.id(), to.queue(), to.offset()));
+          command
+              .getOffsetsList()
+              .forEach(to -> putOffset(topic, group.id(), to.getQueue(), to.getOffset()));
           return Outcome.of(new Reply.Done());
         });
   }
@@ -788,25 +820,23 @@ public final class ConsumerGroups {
    * @param beforeMove is called if the command is valid
    */
   public Outcome seek(
-      LogEntryInfo entry,
-      Command.SeekOffsets command,
-      BiConsumer<Topic, ConsumerGroup> beforeMove) {
-    Optional<Topic> topic = Topics.find(tables, command.topic());
+      LogEntryInfo entry, SeekOffsets command, BiConsumer<Topic, ConsumerGroup> beforeMove) {
+    Optional<Topic> topic = Topics.find(tables, command.getTopic());
     if (topic.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(command.getTopic());
     }
-    Optional<ConsumerGroup> group = findNamed(tables, command.consumerGroup());
+    Optional<ConsumerGroup> group = findNamed(tables, command.getConsumerGroup());
     if (group.isEmpty()) {
-      return notFound(command.consumerGroup());
+      return notFound(command.getConsumerGroup());
     }
-    Optional<Outcome> wrong = check(topic.get(), command.offsets());
+    Optional<Outcome> wrong = check(topic.get(), command.getOffsetsList());
     if (wrong.isPresent()) {
       return wrong.get();
     }
     beforeMove.accept(topic.get(), group.get());
     List<Effect> effects =
         group.get().kind() == ConsumptionKind.LEASE
-            ? subscriptions.seek(entry, topic.get(), group.get(), command.offsets())
+            ? subscriptions.seek(entry, topic.get(), group.get(), command.getOffsetsList())
             : List.of();
     if (FeatureLevels.read(tables).allows(Feature.INHERITED_SUBSCRIPTIONS)) {
       // For a group of kind offset, whose first use this may be.
@@ -816,12 +846,12 @@ public final class ConsumerGroups {
     long epoch = Subscriptions.epoch(tables, groupId, topic.get().id()) + 1;
     tables.put(Table.CATALOG, Keys.epoch(groupId, topic.get().id()), Rows.int64(epoch));
     if (group.get().kind() == ConsumptionKind.OFFSET) {
-      for (var target : command.offsets()) {
-        putOffset(topic.get(), groupId, target.queue(), target.offset());
-        starts.reset(new Subscription(topic.get().id(), groupId, target.queue()));
+      for (var target : command.getOffsetsList()) {
+        putOffset(topic.get(), groupId, target.getQueue(), target.getOffset());
+        starts.reset(new Subscription(topic.get().id(), groupId, target.getQueue()));
       }
       effects = new ArrayList<>(retryTopics.committed(entry, topic.get(), groupId));
-      effects.add(new Effect.OffsetsReset(command.consumerGroup(), command.topic()));
+      effects.add(new Effect.OffsetsReset(command.getConsumerGroup(), command.getTopic()));
     }
     return new Outcome(new Reply.Epoch(epoch), effects);
   }
@@ -904,30 +934,30 @@ public final class ConsumerGroups {
                 "there are " + count + " consumer groups: delete one first"));
   }
 
-  private Optional<Outcome> check(Topic topic, List<Command.QueueOffset> offsets) {
+  private Optional<Outcome> check(Topic topic, List<LogQueueOffset> offsets) {
     if (offsets.isEmpty() || offsets.size() > Limits.MAX_QUEUES) {
       return Optional.of(
           Outcome.rejected(
               Rejection.INVALID, offsets.size() + " offsets: expected 1 to " + Limits.MAX_QUEUES));
     }
     for (var target : offsets) {
-      if (!topic.has(target.queue())) {
-        return Optional.of(queueNotFound(topic, target.queue()));
+      if (!topic.has(target.getQueue())) {
+        return Optional.of(queueNotFound(topic, target.getQueue()));
       }
-      if (target.offset() < 0) {
+      if (target.getOffset() < 0) {
         return Optional.of(
             Outcome.rejected(
-                Rejection.ILLEGAL_OFFSET, "offset " + target.offset() + ": expected 0 or more"));
+                Rejection.ILLEGAL_OFFSET, "offset " + target.getOffset() + ": expected 0 or more"));
       }
-      long end = Queues.find(tables, topic.id(), target.queue()).endOffset();
-      if (target.offset() > end) {
+      long end = Queues.find(tables, topic.id(), target.getQueue()).endOffset();
+      if (target.getOffset() > end) {
         return Optional.of(
             Outcome.rejected(
                 Rejection.OFFSET_OUT_OF_RANGE,
                 "offset "
-                    + target.offset()
+                    + target.getOffset()
                     + " is beyond the end of queue "
-                    + target.queue()
+                    + target.getQueue()
                     + " of topic "
                     + topic.name()
                     + ", which is "

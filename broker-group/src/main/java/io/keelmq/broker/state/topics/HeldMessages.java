@@ -3,7 +3,6 @@ package io.keelmq.broker.state.topics;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Checks;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
@@ -11,8 +10,10 @@ import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
@@ -32,6 +33,11 @@ import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.EndTransaction;
+import io.keelmq.v1.log.HeardCheck;
+import io.keelmq.v1.log.HeardChecks;
+import io.keelmq.v1.log.HeldForwarded;
+import io.keelmq.v1.log.RecallMessage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -68,12 +74,12 @@ public final class HeldMessages {
   }
 
   /** Whether a run is pending after it is stored, instead of getting its offsets at once. */
-  public boolean waits(LogEntryInfo entry, Command.Placing placing) {
+  public boolean waits(LogEntryInfo entry, Placing placing) {
     return placing.half() || dueMillis(tables, placing) > entry.timeMillis();
   }
 
   /** The log time of a delayed run's delivery, which the producer gave as a time of day; else 0. */
-  private static long dueMillis(TableReads tables, Command.Placing placing) {
+  private static long dueMillis(TableReads tables, Placing placing) {
     return placing.deliverAtMillis() == 0
         ? 0
         : TimelineRow.read(tables).logMillisOfDue(placing.deliverAtMillis());
@@ -81,7 +87,7 @@ public final class HeldMessages {
 
   /** Why a topic does not accept a run with this placing; empty if it does. */
   public static Optional<Outcome> check(
-      TableReads tables, LogEntryInfo entry, Topic topic, Command.Placing placing) {
+      TableReads tables, LogEntryInfo entry, Topic topic, Placing placing) {
     if (placing.deliverAtMillis() != 0 && placing.half()) {
       return reject(
           Rejection.INVALID, "a message is delayed or half, not both: send it as one of them");
@@ -167,9 +173,9 @@ public final class HeldMessages {
    * @param effects the resulting effects are added to it
    * @return the id of the run
    */
-  public HeldId hold(LogEntryInfo entry, Topic topic, Command.Run run, List<Effect> effects) {
+  public HeldId hold(LogEntryInfo entry, Topic topic, Run run, List<Effect> effects) {
     var id = new HeldId(entry.index(), run.position());
-    Command.Placing placing = run.placing();
+    Placing placing = run.placing();
     long due =
         placing.half()
             ? entry.timeMillis()
@@ -237,65 +243,62 @@ public final class HeldMessages {
   }
 
   /** Recalls a delayed message. */
-  public Outcome recall(Command.RecallMessage command) {
-    Optional<Topic> topic = Topics.find(tables, command.topic());
+  public Outcome recall(RecallMessage command) {
+    HeldId id = HeldId.of(command.getHeld());
+    Optional<Topic> topic = Topics.find(tables, command.getTopic());
     if (topic.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(command.getTopic());
     }
-    Optional<HeldRow> held = undecided(topic.get(), command.held());
+    Optional<HeldRow> held = undecided(topic.get(), id);
     if (held.isEmpty()) {
       return Outcome.rejected(
           Rejection.HELD_NOT_FOUND,
           "message "
-              + command.held()
+              + id
               + " does not wait in topic "
-              + command.topic()
+              + command.getTopic()
               + ": it was delivered or recalled before, or never sent");
     }
     if (held.get().half()) {
       return Outcome.rejected(
-          Rejection.INVALID,
-          "message " + command.held() + " is half: roll its transaction back instead");
+          Rejection.INVALID, "message " + id + " is half: roll its transaction back instead");
     }
-    RetryIndex.released(tables, topic.get(), command.held(), held.get());
-    remove(topic.get().id(), command.held(), held.get());
+    RetryIndex.released(tables, topic.get(), id, held.get());
+    remove(topic.get().id(), id, held.get());
     return Outcome.of(new Reply.Done());
   }
 
   /** Commits or rolls back a half message. */
-  public Outcome end(LogEntryInfo entry, Command.EndTransaction command) {
-    Optional<Topic> topic = Topics.find(tables, command.topic());
+  public Outcome end(LogEntryInfo entry, EndTransaction command) {
+    HeldId id = HeldId.of(command.getHeld());
+    Optional<Topic> topic = Topics.find(tables, command.getTopic());
     if (topic.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(command.getTopic());
     }
-    Optional<HeldRow> held = undecided(topic.get(), command.held());
+    Optional<HeldRow> held = undecided(topic.get(), id);
     if (held.isEmpty()) {
       return decidedBefore(topic.get(), command);
     }
     if (!held.get().half()) {
       return Outcome.rejected(
           Rejection.INVALID,
-          "message " + command.held() + " is delayed, not half: it can be recalled, not decided");
+          "message " + id + " is delayed, not half: it can be recalled, not decided");
     }
-    if (command.commit() && topic.get().isSealed(held.get().queue())) {
-      return commitToOutbox(entry, topic.get().id(), command.held(), held.get());
+    if (command.getCommit() && topic.get().isSealed(held.get().queue())) {
+      return commitToOutbox(entry, topic.get().id(), id, held.get());
     }
     var effects = new ArrayList<Effect>();
-    remove(topic.get().id(), command.held(), held.get());
-    if (!command.commit()) {
-      remember(entry, topic.get().id(), command.held(), rolledBack(held.get()));
+    remove(topic.get().id(), id, held.get());
+    if (!command.getCommit()) {
+      remember(entry, topic.get().id(), id, rolledBack(held.get()));
       return new Outcome(new Reply.Done(), effects);
     }
     long offset =
         queues.appendStored(
-            entry,
-            topic.get(),
-            held.get().queue(),
-            List.of(stored(command.held(), held.get())),
-            effects);
+            entry, topic.get(), held.get().queue(), List.of(stored(id, held.get())), effects);
     var decision = new DecisionRow(held.get().queue(), offset);
-    remember(entry, topic.get().id(), command.held(), decision);
-    return new Outcome(committed(command.held(), decision, false), effects);
+    remember(entry, topic.get().id(), id, decision);
+    return new Outcome(committed(id, decision, false), effects);
   }
 
   /** A message in the outbox may already have its offset in another broker group. */
@@ -314,16 +317,16 @@ public final class HeldMessages {
         committed(id, decision, false), List.of(Outbox.add(tables, topicId, id, due)));
   }
 
-  public Outcome forwarded(Command.HeldForwarded command) {
-    if (command.held().size() > Limits.MAX_FORWARDED_RUNS) {
+  public Outcome forwarded(HeldForwarded command) {
+    if (command.getHeldCount() > Limits.MAX_FORWARDED_RUNS) {
       return Outcome.rejected(
           Rejection.INVALID,
-          command.held().size() + " runs: expected at most " + Limits.MAX_FORWARDED_RUNS);
+          command.getHeldCount() + " runs: expected at most " + Limits.MAX_FORWARDED_RUNS);
     }
-    for (HeldId id : command.held()) {
-      Optional<HeldRow> row = find(tables, command.topicId(), id);
-      if (row.isPresent() && Outbox.remove(tables, command.topicId(), id, row.get())) {
-        tables.delete(Table.HELD, Keys.held(command.topicId(), id));
+    for (HeldId id : command.getHeldList().stream().map(HeldId::of).toList()) {
+      Optional<HeldRow> row = find(tables, command.getTopicId(), id);
+      if (row.isPresent() && Outbox.remove(tables, command.getTopicId(), id, row.get())) {
+        tables.delete(Table.HELD, Keys.held(command.getTopicId(), id));
         counters.add(Counters.HELD, -1);
       }
     }
@@ -341,54 +344,54 @@ public final class HeldMessages {
     return tables.get(Table.DEDUP, Keys.decision(topicId, id)).map(Rows::decision);
   }
 
-  private Outcome decidedBefore(Topic topic, Command.EndTransaction command) {
-    Optional<DecisionRow> decision = decision(tables, topic.id(), command.held());
+  private Outcome decidedBefore(Topic topic, EndTransaction command) {
+    HeldId id = HeldId.of(command.getHeld());
+    Optional<DecisionRow> decision = decision(tables, topic.id(), id);
     if (decision.isEmpty()) {
       return Outcome.rejected(
           Rejection.HELD_NOT_FOUND,
           "half message "
-              + command.held()
+              + id
               + " does not wait in topic "
               + topic.name()
               + ": it was decided long ago, or never sent");
     }
     boolean wasCommitted = decision.get().offset() != DecisionRow.ROLLED_BACK;
-    if (wasCommitted != command.commit()) {
+    if (wasCommitted != command.getCommit()) {
       return Outcome.rejected(
           Rejection.TRANSACTION_DECIDED,
           "half message "
-              + command.held()
+              + id
               + " was "
               + (wasCommitted ? "committed" : "rolled back")
               + " before");
     }
-    return Outcome.of(
-        wasCommitted ? committed(command.held(), decision.get(), true) : new Reply.Done());
+    return Outcome.of(wasCommitted ? committed(id, decision.get(), true) : new Reply.Done());
   }
 
   /** Records that producers received transaction checks. */
-  public Outcome heard(LogEntryInfo entry, Command.HeardChecks command) {
-    if (command.checks().size() > Limits.MAX_HEARD_CHECKS) {
+  public Outcome heard(LogEntryInfo entry, HeardChecks command) {
+    if (command.getChecksCount() > Limits.MAX_HEARD_CHECKS) {
       return Outcome.rejected(
           Rejection.INVALID,
-          command.checks().size() + " checks: expected at most " + Limits.MAX_HEARD_CHECKS);
+          command.getChecksCount() + " checks: expected at most " + Limits.MAX_HEARD_CHECKS);
     }
     var effects = new ArrayList<Effect>();
-    for (Command.HeardCheck check : command.checks()) {
-      find(tables, check.topicId(), check.held())
-          .filter(row -> row.half() && row.checks().awaits(check.check()))
+    for (HeardCheck check : command.getChecksList()) {
+      find(tables, check.getTopicId(), HeldId.of(check.getHeld()))
+          .filter(row -> row.half() && row.checks().awaits(check.getCheck()))
           .ifPresent(row -> heard(entry, check, row, effects));
     }
     return new Outcome(new Reply.Done(), effects);
   }
 
-  private void heard(
-      LogEntryInfo entry, Command.HeardCheck check, HeldRow row, List<Effect> effects) {
+  private void heard(LogEntryInfo entry, HeardCheck check, HeldRow row, List<Effect> effects) {
+    HeldId id = HeldId.of(check.getHeld());
     Checks heard = row.checks().hear();
-    timers.remove(Deadline.ofHeld(row.dueMillis(), check.topicId(), check.held()));
+    timers.remove(Deadline.ofHeld(row.dueMillis(), check.getTopicId(), id));
     // A producer is available again, so a longer interval for missed checks does not apply.
     long next = Math.min(row.dueMillis(), entry.timeMillis() + heard.pauseMillis());
-    put(check.topicId(), check.held(), row.dueAt(next, heard), effects);
+    put(check.getTopicId(), id, row.dueAt(next, heard), effects);
   }
 
   public HeldStep begin(LogEntryInfo entry, Features features) {

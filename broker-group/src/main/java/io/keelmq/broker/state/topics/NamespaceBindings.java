@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
@@ -15,6 +14,7 @@ import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.BindNamespace;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -70,19 +70,19 @@ public final class NamespaceBindings {
         .isPresent();
   }
 
-  public static Outcome apply(Tables tables, LogEntryInfo entry, Command.BindNamespace command) {
-    if (command.namespace().isEmpty()
-        || !Names.isTopic(command.topic())
-        || !Names.isTopic(command.namespace() + "%" + command.topic())) {
+  public static Outcome apply(Tables tables, LogEntryInfo entry, BindNamespace command) {
+    if (command.getNamespace().isEmpty()
+        || !Names.isTopic(command.getTopic())
+        || !Names.isTopic(command.getNamespace() + "%" + command.getTopic())) {
       return Outcome.rejected(
           Rejection.INVALID, "expected a namespace and a topic that together form a topic's name");
     }
-    Optional<Topic> topic = Topics.find(tables, command.topic());
+    Optional<Topic> topic = Topics.find(tables, command.getTopic());
     if (topic.isEmpty()) {
-      return Topics.notFound(command.topic());
+      return Topics.notFound(command.getTopic());
     }
-    var fallback = new Fallback(command.namespace(), topic.get());
-    if (command.bound()) {
+    var fallback = new Fallback(command.getNamespace(), topic.get());
+    if (command.getBound()) {
       return bind(tables, entry, fallback);
     }
     tables.delete(Table.CATALOG, fallback.key(BOUND));

@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.model.Command.PlaceTopic;
+import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.Limits;
@@ -16,6 +17,7 @@ import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.PlaceTopic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,37 +47,37 @@ public final class Placements {
   }
 
   public Outcome apply(LogEntryInfo entry, PlaceTopic command) {
-    if (command.type() == TopicType.LITE) {
+    if (TopicType.ofCode(command.getTypeValue()) == TopicType.LITE) {
       return Outcome.rejected(
           Rejection.INVALID,
           "a topic of type LITE stays in the first broker group: leave out the broker groups");
     }
     Optional<Outcome> wrong =
         check(command)
-            .or(() -> check(command.spread()))
-            .or(() -> RetryTopics.checkChange(tables, command.topic()));
+            .or(() -> check(Spread.of(command)))
+            .or(() -> RetryTopics.checkChange(tables, command.getTopic()));
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    return command.replaces().isPresent()
-        ? decide(entry, command, command.replaces().getAsLong())
+    return command.hasReplaces()
+        ? decide(entry, command, command.getReplaces())
         : copy(entry, command);
   }
 
   private Outcome decide(LogEntryInfo entry, PlaceTopic command, long replaces) {
-    Optional<Outcome> wrong = catalogue.checkIsFirst().or(() -> checkKnown(command.spread()));
+    Optional<Outcome> wrong = catalogue.checkIsFirst().or(() -> checkKnown(Spread.of(command)));
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    Optional<Topic> present = Topics.find(tables, command.topic());
+    Optional<Topic> present = Topics.find(tables, command.getTopic());
     if (present.filter(topic -> isAsWanted(topic, command)).isPresent()) {
       return Outcome.of(new Reply.TopicSettings(present.get()));
     }
-    wrong = checkStages(present, command.spread());
+    wrong = checkStages(present, Spread.of(command));
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    Spread spread = command.spread().withVersion(entry.index());
+    Spread spread = Spread.of(command).withVersion(entry.index());
     Topic wanted =
         settings(
             command,
@@ -144,7 +146,7 @@ public final class Placements {
         && topic.equals(
             settings(
                     command,
-                    command.spread().withVersion(topic.spread().get().version()),
+                    Spread.of(command).withVersion(topic.spread().get().version()),
                     topic.growths())
                 .withId(topic.id()));
   }
@@ -153,14 +155,14 @@ public final class Placements {
   private static Topic settings(PlaceTopic command, Spread spread, List<Growth> growths) {
     return new Topic(
         0,
-        command.topic(),
-        command.type(),
+        command.getTopic(),
+        TopicType.ofCode(command.getTypeValue()),
         spread.homes().size(),
-        command.retentionMillis(),
-        command.retentionBytes(),
+        command.getRetentionMillis(),
+        command.getRetentionBytes(),
         Optional.of(spread),
-        command.brokerChoosesQueue(),
-        command.deduplication(),
+        command.getBrokerChoosesQueue(),
+        Deduplication.ofCode(command.getDeduplicationValue()),
         growths);
   }
 
@@ -176,7 +178,7 @@ public final class Placements {
     if (present.isEmpty()) {
       return Topics.notFound(wanted.name());
     }
-    long version = present.get().spread().map(Spread::version).orElse(PlaceTopic.WHOLE);
+    long version = present.get().spread().map(Spread::version).orElse(Commands.WHOLE);
     return version == replaces
         ? checkHeads(before(present.get(), wanted), wanted.spread().orElseThrow())
             .orElseGet(() -> change(entry, present.get(), wanted))
@@ -192,17 +194,21 @@ public final class Placements {
   }
 
   private Outcome copy(LogEntryInfo entry, PlaceTopic command) {
-    Optional<Outcome> wrong = catalogue.checkFollows().or(() -> checkSelf(command.spread()));
+    Optional<Outcome> wrong = catalogue.checkFollows().or(() -> checkSelf(Spread.of(command)));
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    long version = command.spread().version();
+    long version = command.getSpread().getVersion();
     if (version < 1) {
       return Outcome.rejected(
           Rejection.INVALID, "version " + version + " of a copied topic: expected 1 or more");
     }
-    Topic wanted = settings(command, command.spread(), command.growths());
-    Optional<Topic> present = Topics.find(tables, command.topic());
+    Topic wanted =
+        settings(
+            command,
+            Spread.of(command),
+            command.getGrowthsList().stream().map(Growth::of).toList());
+    Optional<Topic> present = Topics.find(tables, command.getTopic());
     if (present.isEmpty()) {
       if (catalogue.hasFollowed(version)) {
         // A late copy of a topic that was deleted.
@@ -216,7 +222,7 @@ public final class Placements {
       return Outcome.rejected(
           Rejection.TOPIC_EXISTS,
           "this broker group has another topic "
-              + command.topic()
+              + command.getTopic()
               + ", which is not in the catalogue: delete it in this group");
     }
     return version > present.get().spread().get().version()
@@ -281,18 +287,18 @@ public final class Placements {
   }
 
   private static Optional<Outcome> check(PlaceTopic command) {
-    if (command.topic().startsWith(DeadLetters.TOPIC_PREFIX)) {
+    if (command.getTopic().startsWith(DeadLetters.TOPIC_PREFIX)) {
       return invalid(
           "topic "
-              + command.topic()
+              + command.getTopic()
               + " holds dead letters: each broker group creates its part of it by itself");
     }
-    return Topics.checkName(command.topic())
-        .or(() -> Topics.checkQueues(command.spread().homes().size()))
+    return Topics.checkName(command.getTopic())
+        .or(() -> Topics.checkQueues(command.getSpread().getHomesCount()))
         .or(
             () ->
                 Topics.checkRetention(
-                    command.topic(), command.retentionMillis(), command.retentionBytes()));
+                    command.getTopic(), command.getRetentionMillis(), command.getRetentionBytes()));
   }
 
   private static Optional<Outcome> check(Spread spread) {

@@ -1,11 +1,11 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Missed;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.Topic;
@@ -140,7 +140,7 @@ public final class Queues {
    * @param effects the resulting effects are added to it
    * @return the offset of the first message
    */
-  public long append(LogEntryInfo entry, Topic topic, Command.Run run, List<Effect> effects) {
+  public long append(LogEntryInfo entry, Topic topic, Run run, List<Effect> effects) {
     QueueRow queue = find(tables, topic.id(), run.queue());
     long first = queue.endOffset();
     var added =

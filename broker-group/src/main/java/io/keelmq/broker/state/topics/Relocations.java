@@ -1,7 +1,7 @@
 package io.keelmq.broker.state.topics;
 
 import io.keelmq.broker.state.model.BodyAddress;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
@@ -13,6 +13,11 @@ import io.keelmq.broker.state.rows.Rows.HeldRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.HeldKey;
+import io.keelmq.v1.log.RelocateBodies;
+import io.keelmq.v1.log.RelocatedBody;
+import io.keelmq.v1.log.RunKey;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -31,39 +36,52 @@ public final class Relocations {
     this.tables = tables;
   }
 
-  public Outcome apply(LogEntryInfo entry, Command.RelocateBodies command) {
-    int rows = command.bodies().stream().mapToInt(Command.Body::rows).sum();
+  /**
+   * @param positions of the copies, in bytes from the start of the entry
+   */
+  public Outcome apply(LogEntryInfo entry, RelocateBodies command, List<Integer> positions) {
+    int rows =
+        command.getBodiesList().stream()
+            .mapToInt(body -> body.getRunsCount() + body.getHeldCount())
+            .sum();
     if (rows > Limits.MAX_RELOCATED_ROWS) {
       return Outcome.rejected(
           Rejection.INVALID, rows + " rows: expected at most " + Limits.MAX_RELOCATED_ROWS);
     }
-    for (Command.Body body : command.bodies()) {
-      var to = new BodyAddress(entry.index(), body.position());
-      body.runs().forEach(key -> moveRun(key, body, to));
-      body.held().forEach(key -> moveHeld(key, body, to));
+    for (int i = 0; i < command.getBodiesCount(); i++) {
+      RelocatedBody body = command.getBodies(i);
+      var to = new BodyAddress(entry.index(), positions.get(i));
+      body.getRunsList().forEach(key -> moveRun(key, body, to));
+      body.getHeldList().forEach(key -> moveHeld(key, body, to));
     }
     return Outcome.of(new Reply.Done());
   }
 
-  private void moveRun(Command.RunKey key, Command.Body body, BodyAddress to) {
-    byte[] row = Keys.run(key.topicId(), key.queue(), key.firstOffset());
+  private void moveRun(RunKey key, RelocatedBody body, BodyAddress to) {
+    byte[] row = Keys.run(key.getTopicId(), key.getQueue(), key.getFirstOffset());
     Optional<StoredRun> found =
-        tables.get(Table.RUNS, row).map(value -> Rows.run(key.firstOffset(), value));
+        tables.get(Table.RUNS, row).map(value -> Rows.run(key.getFirstOffset(), value));
     found
-        .filter(run -> run.address().equals(body.from()) && run.storedBytes() == body.bytes())
+        .filter(
+            run -> run.address().equals(from(body)) && run.storedBytes() == body.getRecordBytes())
         // A run in the same entry may still be extended.
         .filter(run -> run.logIndex() < to.logIndex())
         .ifPresent(run -> tables.put(Table.RUNS, row, Rows.run(run.movedTo(to))));
   }
 
-  private void moveHeld(Command.HeldKey key, Command.Body body, BodyAddress to) {
-    Optional<HeldRow> found = HeldMessages.find(tables, key.topicId(), key.held());
+  private void moveHeld(HeldKey key, RelocatedBody body, BodyAddress to) {
+    HeldId id = HeldId.of(key.getHeld());
+    Optional<HeldRow> found = HeldMessages.find(tables, key.getTopicId(), id);
     found
         .filter(
-            row -> row.address(key.held()).equals(body.from()) && row.storedBytes() == body.bytes())
+            row -> row.address(id).equals(from(body)) && row.storedBytes() == body.getRecordBytes())
         .ifPresent(
             row ->
                 tables.put(
-                    Table.HELD, Keys.held(key.topicId(), key.held()), Rows.held(row.movedTo(to))));
+                    Table.HELD, Keys.held(key.getTopicId(), id), Rows.held(row.movedTo(to))));
+  }
+
+  private static BodyAddress from(RelocatedBody body) {
+    return new BodyAddress(body.getFromLogIndex(), body.getFromPosition());
   }
 }

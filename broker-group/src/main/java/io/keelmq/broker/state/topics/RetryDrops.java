@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Missed;
@@ -16,6 +15,11 @@ import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.RetryIndex.Range;
+import io.keelmq.v1.log.EndSubscription;
+import io.keelmq.v1.log.RecallMessage;
+import io.keelmq.v1.log.SeekOffsets;
+import io.keelmq.v1.log.Trim;
+import io.keelmq.v1.log.TrimQueues;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -51,39 +55,38 @@ public final class RetryDrops {
   /**
    * The retries from the new offset on stay, because a consumer that reconnects can undo a reset.
    */
-  public Outcome afterReset(LogEntryInfo entry, Command.SeekOffsets seek, Outcome outcome) {
+  public Outcome afterReset(LogEntryInfo entry, SeekOffsets seek, Outcome outcome) {
     return begin(
         entry,
         outcome,
-        partOf(seek.consumerGroup()),
+        partOf(seek.getConsumerGroup()),
         partId -> {
-          long topicId = Topics.find(tables, seek.topic()).orElseThrow().id();
-          return seek.offsets().stream()
-              .map(to -> Range.of(partId, topicId, to.queue(), 0, to.offset()));
+          long topicId = Topics.find(tables, seek.getTopic()).orElseThrow().id();
+          return seek.getOffsetsList().stream()
+              .map(to -> Range.of(partId, topicId, to.getQueue(), 0, to.getOffset()));
         });
   }
 
-  public Outcome afterEnd(LogEntryInfo entry, Command.EndSubscription end, Outcome outcome) {
+  public Outcome afterEnd(LogEntryInfo entry, EndSubscription end, Outcome outcome) {
     return begin(
         entry,
         outcome,
-        partOf(end.consumerGroup()),
+        partOf(end.getConsumerGroup()),
         partId ->
-            Topics.find(tables, end.topic()).stream()
+            Topics.find(tables, end.getTopic()).stream()
                 .map(topic -> Range.ofTopic(partId, topic.id())));
   }
 
   /** Retention leaves retries alone. */
-  public Outcome afterTrim(LogEntryInfo entry, Command.TrimQueues command, Outcome outcome) {
-    List<Command.Trim> purges =
-        command.trims().stream().filter(trim -> trim.reason() instanceof Command.ByPurge).toList();
+  public Outcome afterTrim(LogEntryInfo entry, TrimQueues command, Outcome outcome) {
+    List<Trim> purges = command.getTrimsList().stream().filter(Trim::hasPurge).toList();
     return purges.isEmpty()
         ? outcome
         : begin(
             entry,
             outcome,
             purges.stream()
-                .map(Command.Trim::topicId)
+                .map(Trim::getTopicId)
                 .distinct()
                 .flatMap(id -> RetryLinks.parts(tables, id).stream())
                 .distinct()
@@ -94,14 +97,14 @@ public final class RetryDrops {
                         purge ->
                             Range.of(
                                 partId,
-                                purge.topicId(),
-                                purge.queue(),
+                                purge.getTopicId(),
+                                purge.getQueue(),
                                 0,
                                 Math.max(
                                     0,
                                     Math.min(
-                                        purge.toOffset(),
-                                        Queues.find(tables, purge.topicId(), purge.queue())
+                                        purge.getToOffset(),
+                                        Queues.find(tables, purge.getTopicId(), purge.getQueue())
                                             .firstOffset())))));
   }
 
@@ -189,7 +192,9 @@ public final class RetryDrops {
     retry
         .held()
         .ifPresentOrElse(
-            id -> held.recall(new Command.RecallMessage(part.name(), id)),
+            id ->
+                held.recall(
+                    RecallMessage.newBuilder().setTopic(part.name()).setHeld(id.toProto()).build()),
             () -> RetryMarks.close(tables, part.id(), retry.offset()));
   }
 

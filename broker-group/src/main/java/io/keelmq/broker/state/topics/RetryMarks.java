@@ -1,6 +1,6 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
@@ -15,6 +15,8 @@ import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.MarkRetries;
+import io.keelmq.v1.log.SetOffsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -67,17 +69,15 @@ public final class RetryMarks {
     return before == MAX_COUNTED ? 0 : Math.max(0, all - before);
   }
 
-  public Outcome mark(LogEntryInfo entry, Command.MarkRetries command) {
-    if (command.offsets().size() > Command.MarkRetries.MAX_OFFSETS) {
+  public Outcome mark(LogEntryInfo entry, MarkRetries command) {
+    if (command.getOffsetsCount() > Limits.MAX_MARKED_RETRIES) {
       return Outcome.rejected(
           Rejection.INVALID,
-          command.offsets().size()
-              + " retries: expected at most "
-              + Command.MarkRetries.MAX_OFFSETS);
+          command.getOffsetsCount() + " retries: expected at most " + Limits.MAX_MARKED_RETRIES);
     }
-    for (Topic part : RetryTopics.part(tables, command.consumerGroup()).stream().toList()) {
-      for (long offset : command.offsets()) {
-        if (command.consumed()) {
+    for (Topic part : RetryTopics.part(tables, command.getConsumerGroup()).stream().toList()) {
+      for (long offset : command.getOffsetsList()) {
+        if (command.getConsumed()) {
           close(tables, part.id(), offset);
         } else if (isOpen(tables, part.id(), offset) && !isReserved(tables, part.id(), offset)) {
           tables.put(
@@ -100,10 +100,10 @@ public final class RetryMarks {
    * Stores the commits of any topic. In a retry queue, the offset stops at a reserved retry. One
    * that is reserved for long moves to the end, where members that have passed it see it again.
    */
-  public Outcome commit(LogEntryInfo entry, Command.SetOffsets command) {
-    String group = command.consumerGroup();
+  public Outcome commit(LogEntryInfo entry, SetOffsets command) {
+    String group = command.getConsumerGroup();
     Optional<Topic> found =
-        command.topic().equals(Names.RETRIES + group)
+        command.getTopic().equals(Names.RETRIES + group)
             ? RetryTopics.part(tables, group)
             : Optional.empty();
     if (found.isEmpty()) {

@@ -1,7 +1,5 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.QueueOffset;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
@@ -25,6 +23,8 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.LogQueueOffset;
+import io.keelmq.v1.log.StartSubscription;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -170,7 +170,7 @@ public final class Subscriptions {
 
   /**
    * Present if the first consumer has made a group from the earliest message start at the latest
-   * one; see {@link Command.StartSubscription}. It follows the start time in its row.
+   * one; see {@link StartSubscription}. It follows the start time in its row.
    */
   public static OptionalLong youngMillis(TableReads tables, long groupId, long topicId) {
     return tables.get(Table.LEASES, LeaseKeys.startTime(topicId, groupId)).stream()
@@ -248,7 +248,7 @@ public final class Subscriptions {
     subscribe(topic, group, 0);
   }
 
-  /** See {@link Command.StartSubscription}. */
+  /** See {@link StartSubscription}. */
   List<Effect> start(
       LogEntryInfo entry,
       Topic topic,
@@ -518,24 +518,25 @@ public final class Subscriptions {
    * targets are already checked.
    */
   public List<Effect> seek(
-      LogEntryInfo entry, Topic topic, ConsumerGroup group, List<QueueOffset> targets) {
+      LogEntryInfo entry, Topic topic, ConsumerGroup group, List<LogQueueOffset> targets) {
     if (leavesSharedStart(topic, group, targets)) {
       start(entry, topic, group, 0, OptionalLong.empty());
     } else {
       subscribe(topic, group);
     }
     var effects = new ArrayList<Effect>();
-    for (QueueOffset target : targets) {
-      var at = new Subscription(topic.id(), group.id(), target.queue());
+    for (LogQueueOffset target : targets) {
+      var at = new Subscription(topic.id(), group.id(), target.getQueue());
       Cursor before = cursor(tables, at).orElseThrow();
-      put(at, new Cursor(before.generation() + 1, target.offset(), 0, 0, 0, 0));
+      put(at, new Cursor(before.generation() + 1, target.getOffset(), 0, 0, 0, 0));
       voidLeases(entry, at, before, effects);
     }
     return effects;
   }
 
   /** Whether a reset omits a queue in which "latest" depends on other broker groups. */
-  private boolean leavesSharedStart(Topic topic, ConsumerGroup group, List<QueueOffset> targets) {
+  private boolean leavesSharedStart(
+      Topic topic, ConsumerGroup group, List<LogQueueOffset> targets) {
     return group.settings().fromLatest()
         && topic
             .spread()
@@ -543,7 +544,7 @@ public final class Subscriptions {
             .isPresent()
         && FeatureLevels.read(tables).allows(Feature.SHARED_START)
         && !targets.stream()
-            .map(QueueOffset::queue)
+            .map(LogQueueOffset::getQueue)
             .collect(Collectors.toSet())
             .containsAll(topic.ownQueues());
   }

@@ -1,7 +1,8 @@
 package io.keelmq.broker.state.topics;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
@@ -27,6 +28,8 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.DeleteTopic;
+import io.keelmq.v1.log.PutTopic;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -91,33 +94,35 @@ public final class Topics {
     return topics;
   }
 
-  public Outcome create(LogEntryInfo entry, Command.CreateTopic command) {
+  public Outcome create(LogEntryInfo entry, PutTopic command) {
     Optional<Outcome> wrong =
-        checkName(command.topic())
-            .or(() -> checkQueues(command.queues()))
+        checkName(command.getTopic())
+            .or(() -> checkQueues(command.getQueues()))
             .or(
                 () ->
                     checkLite(
-                        command.topic(),
-                        command.type(),
-                        command.queues(),
-                        command.liteExpiryMillis()))
+                        command.getTopic(),
+                        TopicType.ofCode(command.getTypeValue()),
+                        command.getQueues(),
+                        command.getLiteExpiryMillis()))
             .or(
                 () ->
                     checkRetention(
-                        command.topic(), command.retentionMillis(), command.retentionBytes()))
+                        command.getTopic(),
+                        command.getRetentionMillis(),
+                        command.getRetentionBytes()))
             // Another group's topic could have the same name.
             .or(catalogue::checkIsFirst);
     if (wrong.isPresent()) {
       return wrong.get();
     }
-    Optional<Topic> present = find(tables, command.topic());
+    Optional<Topic> present = find(tables, command.getTopic());
     if (present.isPresent()) {
       return same(present.get(), command)
           ? Outcome.of(new Reply.TopicSettings(present.get()))
           : exists(present.get());
     }
-    Optional<Outcome> refusal = checkNew(command.topic());
+    Optional<Outcome> refusal = checkNew(command.getTopic());
     if (refusal.isPresent()) {
       return refusal.get();
     }
@@ -125,16 +130,16 @@ public final class Topics {
         entry,
         new Topic(
             0,
-            command.topic(),
-            command.type(),
-            command.queues(),
-            command.retentionMillis(),
-            command.retentionBytes(),
+            command.getTopic(),
+            TopicType.ofCode(command.getTypeValue()),
+            command.getQueues(),
+            command.getRetentionMillis(),
+            command.getRetentionBytes(),
             Optional.empty(),
-            command.brokerChoosesQueue(),
-            command.deduplication(),
+            command.getBrokerChoosesQueue(),
+            Deduplication.ofCode(command.getDeduplicationValue()),
             List.of(),
-            command.liteExpiryMillis()));
+            command.getLiteExpiryMillis()));
   }
 
   static Outcome exists(Topic topic) {
@@ -182,10 +187,10 @@ public final class Topics {
     return changed(entry, topic);
   }
 
-  public Outcome alter(LogEntryInfo entry, Command.AlterTopic command) {
-    Optional<Topic> found = find(tables, command.topic());
+  public Outcome alter(LogEntryInfo entry, PutTopic command) {
+    Optional<Topic> found = find(tables, command.getTopic());
     if (found.isEmpty()) {
-      return notFound(command.topic());
+      return notFound(command.getTopic());
     }
     Topic before = found.get();
     if (before.isInCatalogue()) {
@@ -196,10 +201,16 @@ public final class Topics {
               + " is spread over broker groups, which all need the change: change it with PlaceTopic"
               + " in the first group");
     }
-    int queues = command.queues().orElse(before.queues());
-    long retentionMillis = command.retentionMillis().orElse(before.retentionMillis());
-    long retentionBytes = command.retentionBytes().orElse(before.retentionBytes());
-    long liteExpiryMillis = command.liteExpiryMillis().orElse(before.liteExpiryMillis());
+    int queues =
+        command.getQueues() == Commands.SAME_QUEUES ? before.queues() : command.getQueues();
+    long retentionMillis =
+        command.getRetentionMillis() == Commands.SAME_RETENTION
+            ? before.retentionMillis()
+            : command.getRetentionMillis();
+    long retentionBytes =
+        command.hasRetentionBytes() ? command.getRetentionBytes() : before.retentionBytes();
+    long liteExpiryMillis =
+        command.hasLiteExpiryMillis() ? command.getLiteExpiryMillis() : before.liteExpiryMillis();
     Optional<Outcome> wrong =
         RetryTopics.checkChange(tables, before.name())
             .or(() -> checkQueues(queues))
@@ -223,7 +234,8 @@ public final class Topics {
               + queues
               + ": queues can be added, not taken away");
     }
-    TopicType type = command.type().orElse(before.type());
+    TopicType type =
+        command.getTypeValue() == 0 ? before.type() : TopicType.ofCode(command.getTypeValue());
     wrong =
         checkRetention(before.name(), retentionMillis, retentionBytes)
             .or(() -> checkType(before, type));
@@ -241,8 +253,12 @@ public final class Topics {
             retentionMillis,
             retentionBytes,
             before.spread(),
-            command.brokerChoosesQueue().orElse(before.brokerChoosesQueue()),
-            command.deduplication().orElse(before.deduplication()),
+            command.hasBrokerChoosesQueue()
+                ? command.getBrokerChoosesQueue()
+                : before.brokerChoosesQueue(),
+            command.hasDeduplication()
+                ? Deduplication.ofCode(command.getDeduplicationValue())
+                : before.deduplication(),
             before.growths(),
             liteExpiryMillis));
   }
@@ -283,20 +299,20 @@ public final class Topics {
         List.of(new Effect.TopicsChanged(), changeOf(after), new Effect.DueAt(entry.timeMillis())));
   }
 
-  public Outcome delete(LogEntryInfo entry, Command.DeleteTopic command) {
-    Optional<Topic> found = find(tables, command.topic());
-    if (command.catalogueVersion().isPresent()) {
-      return copyDeletion(entry, found, command.catalogueVersion().getAsLong());
+  public Outcome delete(LogEntryInfo entry, DeleteTopic command) {
+    Optional<Topic> found = find(tables, command.getTopic());
+    if (command.hasCatalogueVersion()) {
+      return copyDeletion(entry, found, command.getCatalogueVersion());
     }
     if (found.isEmpty()) {
-      return notFound(command.topic());
+      return notFound(command.getTopic());
     }
     Optional<Outcome> refusal =
         found.get().isInCatalogue() ? catalogue.checkIsFirst() : Optional.empty();
     if (refusal.isPresent()) {
       return refusal.get();
     }
-    NamespaceBindings.deleted(tables, entry, command.topic());
+    NamespaceBindings.deleted(tables, entry, command.getTopic());
     return remove(entry, found.get());
   }
 
@@ -378,14 +394,14 @@ public final class Topics {
     return limit < 1 ? List.of() : tables.range(table, prefix, Keys.after(prefix), limit);
   }
 
-  private static boolean same(Topic topic, Command.CreateTopic command) {
-    return topic.type() == command.type()
-        && topic.queues() == command.queues()
-        && topic.retentionMillis() == command.retentionMillis()
-        && topic.retentionBytes() == command.retentionBytes()
-        && topic.liteExpiryMillis() == command.liteExpiryMillis()
-        && (topic.brokerChoosesQueue() || !command.brokerChoosesQueue())
-        && command.deduplication().accepts(topic);
+  private static boolean same(Topic topic, PutTopic command) {
+    return topic.type() == TopicType.ofCode(command.getTypeValue())
+        && topic.queues() == command.getQueues()
+        && topic.retentionMillis() == command.getRetentionMillis()
+        && topic.retentionBytes() == command.getRetentionBytes()
+        && topic.liteExpiryMillis() == command.getLiteExpiryMillis()
+        && (topic.brokerChoosesQueue() || !command.getBrokerChoosesQueue())
+        && Deduplication.ofCode(command.getDeduplicationValue()).accepts(topic);
   }
 
   private static String settings(Topic topic) {

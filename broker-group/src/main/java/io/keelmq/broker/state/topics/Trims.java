@@ -1,6 +1,5 @@
 package io.keelmq.broker.state.topics;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Missed.Cause;
@@ -15,6 +14,8 @@ import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.Trim;
+import io.keelmq.v1.log.TrimQueues;
 import java.util.function.ToLongFunction;
 
 /**
@@ -37,97 +38,91 @@ public final class Trims {
   /**
    * @param keptFrom the offset from which a size limit deletes nothing in the queue of a trim
    */
-  public Outcome apply(
-      LogEntryInfo entry, Command.TrimQueues command, ToLongFunction<Command.Trim> keptFrom) {
-    if (command.trims().size() > Limits.MAX_TRIMS) {
+  public Outcome apply(LogEntryInfo entry, TrimQueues command, ToLongFunction<Trim> keptFrom) {
+    if (command.getTrimsCount() > Limits.MAX_TRIMS) {
       return Outcome.rejected(
           Rejection.INVALID,
-          command.trims().size() + " queues: expected at most " + Limits.MAX_TRIMS);
+          command.getTrimsCount() + " queues: expected at most " + Limits.MAX_TRIMS);
     }
     int rows = Limits.SWEEP_ROWS;
-    for (Command.Trim trim : command.trims()) {
+    for (Trim trim : command.getTrimsList()) {
       if (rows < 1) {
         break;
       }
       if (isDue(trim)) {
         long toOffset =
-            trim.reason() instanceof Command.BySize
-                ? Math.min(trim.toOffset(), keptFrom.applyAsLong(trim))
-                : trim.toOffset();
-        rows -=
-            trim(
-                entry,
-                new Command.Trim(trim.topicId(), trim.queue(), toOffset, trim.reason()),
-                rows);
+            trim.hasRetentionBytes()
+                ? Math.min(trim.getToOffset(), keptFrom.applyAsLong(trim))
+                : trim.getToOffset();
+        rows -= trim(entry, trim.toBuilder().setToOffset(toOffset).build(), rows);
       }
     }
     return Outcome.of(new Reply.Done());
   }
 
-  private boolean isDue(Command.Trim trim) {
-    return trim.reason() instanceof Command.BySize size
-        ? size.retentionBytes() > 0
-            && Topics.find(tables, trim.topicId())
-                .filter(topic -> topic.retentionBytes() == size.retentionBytes())
+  private boolean isDue(Trim trim) {
+    return trim.hasRetentionBytes()
+        ? trim.getRetentionBytes() > 0
+            && Topics.find(tables, trim.getTopicId())
+                .filter(topic -> topic.retentionBytes() == trim.getRetentionBytes())
                 .isPresent()
-        : Topics.find(tables, trim.topicId()).isPresent();
+        : Topics.find(tables, trim.getTopicId()).isPresent();
   }
 
   /** Returns the number of rows to count towards the limit. */
-  public int trim(LogEntryInfo entry, Command.Trim trim, int most) {
-    QueueRow row = Queues.find(tables, trim.topicId(), trim.queue());
-    byte[] first = Keys.run(trim.topicId(), trim.queue(), row.firstOffset());
+  public int trim(LogEntryInfo entry, Trim trim, int most) {
+    QueueRow row = Queues.find(tables, trim.getTopicId(), trim.getQueue());
+    byte[] first = Keys.run(trim.getTopicId(), trim.getQueue(), row.firstOffset());
     byte[] end =
-        Keys.run(trim.topicId(), trim.queue(), Math.max(row.firstOffset(), trim.toOffset()));
+        Keys.run(
+            trim.getTopicId(), trim.getQueue(), Math.max(row.firstOffset(), trim.getToOffset()));
     long firstOffset = row.firstOffset();
     int gone = 0;
     for (var candidate : tables.range(Table.RUNS, first, end, most)) {
       StoredRun run = Queues.read(candidate);
       long behind = run.firstOffset() + run.count();
       boolean isCut =
-          behind > trim.toOffset()
-              && run.firstOffset() < trim.toOffset()
-              && trim.reason() instanceof Command.ByPurge;
-      if ((behind > trim.toOffset() && !isCut) || isTooYoung(entry, run, trim.reason())) {
+          behind > trim.getToOffset() && run.firstOffset() < trim.getToOffset() && trim.hasPurge();
+      if ((behind > trim.getToOffset() && !isCut) || isTooYoung(entry, run, trim)) {
         break;
       }
       tables.delete(Table.RUNS, candidate.key());
-      RetryIndex.trimmed(tables, trim.topicId(), trim.queue(), run);
-      firstOffset = isCut ? trim.toOffset() : behind;
+      RetryIndex.trimmed(tables, trim.getTopicId(), trim.getQueue(), run);
+      firstOffset = isCut ? trim.getToOffset() : behind;
       gone++;
       if (isCut) {
         tables.put(
             Table.RUNS,
-            Keys.run(trim.topicId(), trim.queue(), firstOffset),
+            Keys.run(trim.getTopicId(), trim.getQueue(), firstOffset),
             Rows.run(rest(trim, run, firstOffset)));
       }
     }
     if (gone > 0) {
       tables.put(
           Table.CATALOG,
-          Keys.queue(trim.topicId(), trim.queue()),
+          Keys.queue(trim.getTopicId(), trim.getQueue()),
           Rows.queue(row.from(firstOffset)));
       // A purge is an operator's decision to skip messages, like a reset of all groups.
-      Cause cause = trim.reason() instanceof Command.ByPurge ? Cause.RESET : Cause.SIZE;
+      Cause cause = trim.hasPurge() ? Cause.RESET : Cause.SIZE;
       var deleted = new Deletions.Stretch(firstOffset, cause);
       Deletions.add(
-          tables, deadlines, entry, trim.topicId(), trim.queue(), row.firstOffset(), deleted);
+          tables, deadlines, entry, trim.getTopicId(), trim.getQueue(), row.firstOffset(), deleted);
     }
     return gone + 1;
   }
 
   /** What a purge leaves of a run. It is a gap if only messages of expired names are left. */
-  private StoredRun rest(Command.Trim trim, StoredRun run, long fromOffset) {
+  private StoredRun rest(Trim trim, StoredRun run, long fromOffset) {
     StoredRun rest = run.from(fromOffset);
-    var expired = new ExpiredOffsets(tables, trim.topicId(), trim.queue());
+    var expired = new ExpiredOffsets(tables, trim.getTopicId(), trim.getQueue());
     return expired.between(fromOffset, fromOffset + rest.count()).size() == rest.count()
         ? StoredRun.gap(fromOffset, rest.count(), rest.timeMillis())
         : rest;
   }
 
-  private boolean isTooYoung(LogEntryInfo entry, StoredRun run, Command.TrimReason reason) {
-    return reason instanceof Command.ByDisk disk
+  private boolean isTooYoung(LogEntryInfo entry, StoredRun run, Trim trim) {
+    return trim.hasKeepMillis()
         && !TimelineRow.read(tables)
-            .isExpired(run.timeMillis(), Math.max(0, disk.keepMillis()), entry.timeMillis());
+            .isExpired(run.timeMillis(), Math.max(0, trim.getKeepMillis()), entry.timeMillis());
   }
 }

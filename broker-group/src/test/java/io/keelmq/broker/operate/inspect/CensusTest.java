@@ -2,11 +2,13 @@ package io.keelmq.broker.operate.inspect;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.TopicActivity;
@@ -36,11 +38,11 @@ class CensusTest {
   void previewsCountWhatAnImportedGroupWouldLose() throws Exception {
     script.raised().topic("t", 1);
     script.apply(StateScript.batch("p", 1, StateScript.run("t", 0, 10)));
-    script.apply(new Command.CreateConsumerGroup("g", ConsumptionKind.LEASE));
-    script.apply(new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(0, 7))));
+    script.apply(TestCommands.createConsumerGroup("g", ConsumptionKind.LEASE));
+    script.apply(TestCommands.importOffsets("g", "t", List.of(TestCommands.queueOffset(0, 7))));
     var retries =
-        List.of(new Command.ImportedRetry(1, 1, 0, 0), new Command.ImportedRetry(5, 1, 0, 0));
-    script.apply(new Command.ImportRetries("g", "t", 0, retries));
+        List.of(TestCommands.importedRetry(1, 1, 0, 0), TestCommands.importedRetry(5, 1, 0, 0));
+    script.apply(TestCommands.importRetries("g", "t", 0, retries));
     var seek = SeekOffsetsRequest.newBuilder().setConsumerGroup("g").setTopic("t");
     seek.getFromBuilder().setOffset(9);
 
@@ -62,11 +64,11 @@ class CensusTest {
   }
 
   private void delay(long sequence, int runs) {
-    var later = Command.Placing.at(StateScript.time(60_000));
-    Command.Run[] delayed =
+    var later = Placing.at(StateScript.time(60_000));
+    Run[] delayed =
         IntStream.range(0, runs)
             .mapToObj(run -> StateScript.held("t", 0, 10 * run, later))
-            .toArray(Command.Run[]::new);
+            .toArray(Run[]::new);
     StateScript.expect(Reply.Stored.class, script.apply(StateScript.batch("p", sequence, delayed)));
   }
 

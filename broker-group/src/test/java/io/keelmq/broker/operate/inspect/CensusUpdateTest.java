@@ -10,14 +10,16 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LiteBinding;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.ActivityPosition;
 import io.keelmq.v1.PreviewTopicChangeRequest;
@@ -81,15 +83,15 @@ class CensusUpdateTest {
   void anImportedGroupHasALagBeforeItsFirstConsumer() {
     script.topic("t", 1);
     script.apply(StateScript.batch("old", 1, StateScript.run("t", 0, 10)));
-    script.apply(new Command.CreateConsumerGroup("g", ConsumptionKind.LEASE));
+    script.apply(TestCommands.createConsumerGroup("g", ConsumptionKind.LEASE));
     census.update();
 
-    script.apply(new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(0, 7))));
+    script.apply(TestCommands.importOffsets("g", "t", List.of(TestCommands.queueOffset(0, 7))));
     census.update();
     assertEquals(3, census.lag());
 
     script.apply(
-        new Command.ImportRetries("g", "t", 0, List.of(new Command.ImportedRetry(5, 1, 0, 0))));
+        TestCommands.importRetries("g", "t", 0, List.of(TestCommands.importedRetry(5, 1, 0, 0))));
     census.update();
     assertEquals(4, census.lag());
 
@@ -97,7 +99,7 @@ class CensusUpdateTest {
     census.update();
     assertEquals(6, census.lag());
 
-    script.apply(new Command.EndSubscription("g", "t"));
+    script.apply(TestCommands.endSubscription("g", "t"));
     census.update();
     assertEquals(Map.of(), census.pairs());
   }
@@ -131,7 +133,7 @@ class CensusUpdateTest {
     assertEquals(all - 32, steps(new KeyIndex(replica, files)));
     assertArrayEquals(new byte[] {0, 0, 0, 0, 0, 0, 0, 32}, files.read(queue, 0).orElseThrow());
 
-    script.apply(new Command.DeleteTopic("t"));
+    script.apply(TestCommands.deleteTopic("t"));
     index.sweep();
     assertEquals(List.of(), files.names());
   }
@@ -207,18 +209,18 @@ class CensusUpdateTest {
     String topic = "t" + random.nextInt(2);
     String group = "g" + random.nextInt(2);
     switch (random.nextInt(24)) {
-      case 0, 1, 2 -> script.apply(new Command.CreateTopic(topic, TopicType.MIXED, 2, 60_000));
+      case 0, 1, 2 -> script.apply(TestCommands.createTopic(topic, TopicType.MIXED, 2, 60_000));
       case 3 ->
           script.apply(
               random.nextBoolean()
-                  ? new Command.DeleteTopic(topic)
-                  : new Command.DeleteConsumerGroup(group));
-      case 4 -> script.apply(new Command.EndSubscription(group, topic));
-      case 5 -> script.apply(new Command.PauseConsumerGroup(group, random.nextBoolean()));
+                  ? TestCommands.deleteTopic(topic)
+                  : TestCommands.deleteConsumerGroup(group));
+      case 4 -> script.apply(TestCommands.endSubscription(group, topic));
+      case 5 -> script.apply(TestCommands.pauseConsumerGroup(group, random.nextBoolean()));
       case 6, 7, 8 -> commit(group, topic, random.nextInt(3));
       case 9, 10, 11 ->
           script.apply(
-              new Command.SendBack(
+              TestCommands.sendBack(
                   group, topic, 0, random.nextInt(2), random.nextInt(9), OptionalLong.of(10_000)));
       case 12 -> commit(group, "%RETRY%" + group, random.nextInt(3));
       case 13 ->
@@ -226,7 +228,7 @@ class CensusUpdateTest {
               StateScript.batch(
                   "p" + ++sequence,
                   1,
-                  StateScript.held(topic, 0, 0, Command.Placing.at(script.nowMillis() + 5_000))));
+                  StateScript.held(topic, 0, 0, Placing.at(script.nowMillis() + 5_000))));
       case 14, 15 -> leases.advanceTime();
       case 16 -> leases.sendPlain(2);
       case 17 -> {
@@ -264,8 +266,8 @@ class CensusUpdateTest {
 
   private void commit(String group, String topic, long offset) {
     script.apply(
-        new Command.SetOffsets(
-            group, topic, List.of(new Command.Commit(0, offset, Command.Commit.ANY_EPOCH))));
+        TestCommands.setOffsets(
+            group, topic, List.of(TestCommands.commit(0, offset, Commands.ANY_EPOCH))));
   }
 
   private void send(String topic) {

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.testing.LiteScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
@@ -38,7 +38,7 @@ class ExpiredSearchTest {
         producer.receipt();
       }
       cluster.group.passTime(40_000);
-      cluster.group.apply(new Command.AdvanceTime());
+      cluster.group.apply(TestCommands.advanceTime());
 
       assertEquals(List.of(1L, 5L, 7L, 9L), find(cluster, request()));
       assertEquals(List.of(9L, 7L, 5L, 1L), find(cluster, request().setBackward(true)));

@@ -8,11 +8,10 @@ import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.simulation.world.World;
-import io.keelmq.broker.state.codec.CatalogueCodec;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.Spreads;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.v1.Voter;
 import java.util.List;
@@ -54,11 +53,11 @@ class ReplicaReportsTest {
         List.of("n1 127.0.0.1:20001", "n2 127.0.0.1:20002", "n3 127.0.0.1:20003"), voters());
 
     group.apply(
-        new Command.RecordMembers(
+        TestCommands.recordMembers(
             List.of(
-                new Command.Founder("n1", "127.0.0.1:10001", "moved:1", 1_000_000_001),
-                new Command.Founder("n3", "127.0.0.1:10003", "127.0.0.1:20003", 1_000_000_003))));
-    group.apply(new Command.AnnounceReplica("n4", "127.0.0.1:10004", "127.0.0.1:20004", false));
+                TestCommands.founder("n1", "127.0.0.1:10001", "moved:1", 1_000_000_001),
+                TestCommands.founder("n3", "127.0.0.1:10003", "127.0.0.1:20003", 1_000_000_003))));
+    group.apply(TestCommands.announceReplica("n4", "127.0.0.1:10004", "127.0.0.1:20004", false));
 
     assertEquals(List.of("n1 moved:1", "n3 127.0.0.1:20003"), voters());
   }
@@ -66,24 +65,24 @@ class ReplicaReportsTest {
   @Test
   void reportsHowTopicsAreSpread() {
     group.raised();
-    group.apply(new Command.PutBrokerGroups(Spreads.GROUPS, 0));
-    group.apply(new Command.CreateTopic("local", TopicType.NORMAL, 2, 0));
+    group.apply(TestCommands.putBrokerGroups(Spreads.GROUPS, 0));
+    group.apply(TestCommands.createTopic("local", TopicType.NORMAL, 2, 0));
     Topic topic = Spreads.placed(group.apply(Spreads.place("wide", Spreads.even(0, 0, 6), 0)));
 
     var routes = reports.report(true).getTopicsList();
 
     assertFalse(routes.get(0).hasSpread());
     assertEquals(6, routes.get(1).getQueues());
-    assertEquals(CatalogueCodec.spread(topic.spread().orElseThrow()), routes.get(1).getSpread());
+    assertEquals(topic.spread().orElseThrow().toProto(), routes.get(1).getSpread());
   }
 
   @Test
   void reportsTheTopicsThatChangedAfterAPosition() {
-    group.apply(new Command.CreateTopic("kept", TopicType.NORMAL, 2, 0));
-    group.apply(new Command.CreateTopic("gone", TopicType.NORMAL, 2, 0));
+    group.apply(TestCommands.createTopic("kept", TopicType.NORMAL, 2, 0));
+    group.apply(TestCommands.createTopic("gone", TopicType.NORMAL, 2, 0));
     long position = reports.topicsPosition();
-    group.apply(new Command.DeleteTopic("gone"));
-    group.apply(new Command.CreateTopic("added", TopicType.NORMAL, 2, 0));
+    group.apply(TestCommands.deleteTopic("gone"));
+    group.apply(TestCommands.createTopic("added", TopicType.NORMAL, 2, 0));
 
     var changes = reports.topicChangesAfter(position).orElseThrow();
 

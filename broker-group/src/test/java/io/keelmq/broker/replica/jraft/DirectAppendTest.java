@@ -16,7 +16,7 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.ReplicaCluster;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.server.Timing;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
@@ -119,7 +119,7 @@ class DirectAppendTest {
     for (int i = 0; i < COMMANDS; i++) {
       var done = new CompletableFuture<ProposalOutcome>();
       leader.propose(
-          new Proposal(Optional.empty(), new Command.AdvanceTime(), List.of(), done::complete));
+          new Proposal(Optional.empty(), TestCommands.advanceTime(), List.of(), done::complete));
       assertInstanceOf(ProposalOutcome.Applied.class, done.join());
     }
     return Math.abs(sleeps() - before);

@@ -8,9 +8,8 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.entity.Task;
 import io.keelmq.broker.replica.ReplicaCluster;
-import io.keelmq.broker.state.codec.CommandEncoder;
 import io.keelmq.broker.state.codec.LogEntryBytes;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -46,7 +45,7 @@ class JRaftInternalsTest {
       var nodes = new ArrayList<>(NodeManager.getInstance().getAllNodes());
       nodes.removeAll(others);
       Node node = nodes.get(0);
-      var command = CommandEncoder.encode(Optional.empty(), new Command.AdvanceTime());
+      var command = LogEntryBytes.logged(Optional.empty(), TestCommands.advanceTime());
       ByteBuffer entry =
           LogEntryBytes.encode(timeMillis, Collections.nCopies(1_000, command), List.of());
       int bytes = entry.remaining();

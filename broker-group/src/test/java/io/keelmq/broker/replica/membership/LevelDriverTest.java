@@ -15,12 +15,14 @@ import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.MapTables;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +59,7 @@ class LevelDriverTest {
     driver.heard(LEARNER, NEW);
     driver.poll(false);
 
-    assertEquals(new Command.RaiseLevel(2, "0.2.0"), proposed.get(0).command());
+    assertEquals(TestCommands.raiseLevel(2, "0.2.0"), proposed.get(0).command());
     assertEquals(OptionalLong.of(7), proposed.get(0).term());
     assertTrue(driver.isRaising());
     driver.poll(false);
@@ -190,7 +192,7 @@ class LevelDriverTest {
             + " with a version that supports this",
         driver.refusal(arrival(new LevelRange(3, 3))).orElseThrow().getMessage());
 
-    apply(new Command.RaiseLevel(2, "0.2.0"));
+    apply(TestCommands.raiseLevel(2, "0.2.0"));
 
     assertEquals(
         "n4 has version 0.1.0, which supports feature levels 1; the group runs at level 2, to which"
@@ -224,9 +226,9 @@ class LevelDriverTest {
     driver.heard(LEARNER, NEW);
   }
 
-  private void apply(Command command) {
+  private void apply(LogCommand command) {
     var entry = new LogEntryInfo(group.applied().index() + 1, 1, 1);
-    var reply = group.apply(entry, Optional.empty(), command).reply();
+    var reply = group.apply(entry, Optional.empty(), new PlacedCommand(command)).reply();
     assertEquals(new Reply.Done(), reply);
     group.finish(entry);
   }

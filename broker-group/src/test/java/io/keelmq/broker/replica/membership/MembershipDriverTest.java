@@ -18,12 +18,14 @@ import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.MapTables;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.server.Timing;
+import io.keelmq.v1.log.LogCommand;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -47,7 +49,7 @@ class MembershipDriverTest {
 
   private final List<PeerId> peers = new ArrayList<>(List.of(LEADING));
   private final List<PeerId> learners = new ArrayList<>();
-  private final List<Command> proposed = new ArrayList<>();
+  private final List<LogCommand> proposed = new ArrayList<>();
   private final List<List<PeerId>> changes = new ArrayList<>();
   private final List<Closure> open = new ArrayList<>();
   private final StateView state = groupThatN2Joins();
@@ -66,7 +68,7 @@ class MembershipDriverTest {
     assertTrue(proposed.isEmpty(), () -> "before it has waited: " + proposed);
     driver.poll();
     driver.poll();
-    assertEquals(List.of(new Command.AdvanceTime(), new Command.AdvanceTime()), proposed);
+    assertEquals(List.of(TestCommands.advanceTime(), TestCommands.advanceTime()), proposed);
 
     peers.add(ReplicaIdentity.peerId(joining()));
     proposed.clear();
@@ -74,7 +76,7 @@ class MembershipDriverTest {
     driver.poll();
     driver.poll();
     assertTrue(
-        proposed.stream().noneMatch(Command.AdvanceTime.class::isInstance),
+        proposed.stream().noneMatch(LogCommand::hasAdvanceTime),
         () -> "with nothing to wait for: " + proposed);
   }
 
@@ -84,11 +86,11 @@ class MembershipDriverTest {
       long roundMillis, long electionMillis, int polls) {
     StateView wiped =
         stateAfter(
-            new Command.RecordMembers(
+            TestCommands.recordMembers(
                 List.of(
-                    new Command.Founder("n1", "127.0.0.1:1", "127.0.0.1:11", 1_000_000_001),
-                    new Command.Founder("n2", "127.0.0.1:2", "127.0.0.1:12", 1_000_000_002))),
-            new Command.JoinReplica("n2", "127.0.0.1:2", "127.0.0.1:12", 9));
+                    TestCommands.founder("n1", "127.0.0.1:1", "127.0.0.1:11", 1_000_000_001),
+                    TestCommands.founder("n2", "127.0.0.1:2", "127.0.0.1:12", 1_000_000_002))),
+            TestCommands.joinReplica("n2", "127.0.0.1:2", "127.0.0.1:12", 9));
     peers.add(PeerId.parsePeer("127.0.0.1:2:1000000002"));
     MembershipDriver replacing =
         driver(
@@ -106,7 +108,7 @@ class MembershipDriverTest {
     replacing.poll();
 
     int joining = wiped.member("n2").orElseThrow().joining();
-    assertEquals(List.of(new Command.ReplicaLeft("n2", joining)), proposed);
+    assertEquals(List.of(TestCommands.replicaLeft("n2", joining)), proposed);
   }
 
   private Arrival arrival() {
@@ -121,18 +123,21 @@ class MembershipDriverTest {
 
   private static StateView groupThatN2Joins() {
     return stateAfter(
-        new Command.RecordMembers(
-            List.of(new Command.Founder("n1", "127.0.0.1:1", "127.0.0.1:11", 1_000_000_001))),
-        new Command.AnnounceReplica("n2", "127.0.0.1:2", "127.0.0.1:12", false),
-        new Command.JoinReplica("n2", "127.0.0.1:2", "127.0.0.1:12", 9));
+        TestCommands.recordMembers(
+            List.of(TestCommands.founder("n1", "127.0.0.1:1", "127.0.0.1:11", 1_000_000_001))),
+        TestCommands.announceReplica("n2", "127.0.0.1:2", "127.0.0.1:12", false),
+        TestCommands.joinReplica("n2", "127.0.0.1:2", "127.0.0.1:12", 9));
   }
 
-  private static StateView stateAfter(Command... commands) {
+  private static StateView stateAfter(LogCommand... commands) {
     var tables = new MapTables();
     var group = new BrokerState(tables);
     int index = 0;
-    for (Command command : commands) {
-      var reply = group.apply(new LogEntryInfo(++index, 1, 1), Optional.empty(), command).reply();
+    for (LogCommand command : commands) {
+      var reply =
+          group
+              .apply(new LogEntryInfo(++index, 1, 1), Optional.empty(), new PlacedCommand(command))
+              .reply();
       assertFalse(reply instanceof Reply.Rejected, reply::toString);
     }
     return new StateView(tables);

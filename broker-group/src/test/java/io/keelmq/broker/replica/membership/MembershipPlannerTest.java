@@ -7,7 +7,7 @@ import io.keelmq.broker.replica.membership.MembershipPlanner.Heard;
 import io.keelmq.broker.replica.membership.MembershipPlanner.RaftGroup;
 import io.keelmq.broker.replica.membership.MembershipPlanner.Step;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -66,7 +66,7 @@ class MembershipPlannerTest {
         next(memberRecords(REJOINS), group(List.of(A, B, OLD), List.of()), caughtUp));
     // From here on, a leader without reports takes the same steps.
     assertEquals(
-        Optional.of(new Step.Propose(new Command.ReplicaVotes("n3", 301))),
+        Optional.of(new Step.Propose(TestCommands.replicaVotes("n3", 301))),
         next(memberRecords(REJOINS), group(List.of(A, B, NEW), List.of()), null));
   }
 
@@ -80,7 +80,7 @@ class MembershipPlannerTest {
         Optional.of(new Step.ChangePeers(List.of(A, B))),
         next(memberRecords(demoted), group(List.of(A, B, OLD), List.of()), null));
     assertEquals(
-        Optional.of(new Step.Propose(new Command.ReplicaLeft("n3", 0))),
+        Optional.of(new Step.Propose(TestCommands.replicaLeft("n3", 0))),
         next(memberRecords(demoted), without, null));
     assertEquals(
         Optional.of(new Step.AddLearner(OLD)),
@@ -117,7 +117,7 @@ class MembershipPlannerTest {
     assertEquals(
         Optional.of(new Step.RemoveLearner(NEW)), next(memberRecords(REJOINS), learner, null));
     assertEquals(
-        Optional.of(new Step.Propose(new Command.ReplicaLeft("n3", 301))),
+        Optional.of(new Step.Propose(TestCommands.replicaLeft("n3", 301))),
         next(memberRecords(REJOINS), none, null));
   }
 
@@ -144,7 +144,7 @@ class MembershipPlannerTest {
         Optional.of(new Step.ChangePeers(List.of(A, B))),
         next(memberRecords(leaving), group(List.of(A, B, OLD), List.of()), null));
     assertEquals(
-        Optional.of(new Step.Propose(new Command.ReplicaLeft("n3", 0))),
+        Optional.of(new Step.Propose(TestCommands.replicaLeft("n3", 0))),
         next(memberRecords(leaving), group(List.of(A, B), List.of()), null));
   }
 

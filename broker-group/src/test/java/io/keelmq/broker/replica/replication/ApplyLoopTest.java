@@ -9,16 +9,15 @@ import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Status;
 import io.keelmq.broker.ReplicaVersion;
-import io.keelmq.broker.state.codec.CommandEncoder;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.codec.UnreadableEntryException;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.store.RocksTables;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
@@ -216,9 +215,9 @@ class ApplyLoopTest {
   }
 
   private static ByteBuffer createTopic(String name, long timeMillis) {
-    var command = new Command.CreateTopic(name, TopicType.NORMAL, 1, 0);
+    var command = TestCommands.createTopic(name, TopicType.NORMAL, 1, 0);
     return LogEntryBytes.encode(
-        timeMillis, List.of(CommandEncoder.encode(Optional.empty(), command)), List.of());
+        timeMillis, List.of(LogEntryBytes.logged(Optional.empty(), command)), List.of());
   }
 
   /** Entries as JRaft passes them to the loop. An absent entry must not be read. */

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +55,7 @@ class DeadlineTickerTest {
     pass(20_000);
 
     assertEquals(1, proposed.size());
-    assertEquals(new Command.AdvanceTime(), proposed.get(0).command());
+    assertEquals(TestCommands.advanceTime(), proposed.get(0).command());
     end(new ProposalOutcome.Applied(1, new Reply.Done()));
     pass(20_000);
     assertEquals(1, proposed.size());

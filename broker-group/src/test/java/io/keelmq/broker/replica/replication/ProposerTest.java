@@ -19,14 +19,16 @@ import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.codec.LogEntryBytes.Decoded;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.BodyAddress;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.server.Scheduler;
 import io.keelmq.testing.Progress;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SettleLeases;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -114,7 +116,7 @@ class ProposerTest {
     awaitsClocks = true;
     proposer.lead(7);
     propose(100);
-    var follow = new Command.FollowClocks(0, 60_000, OptionalLong.of(1));
+    var follow = TestCommands.followClocks(0, 60_000, OptionalLong.of(1));
     proposer.propose(new Proposal(Optional.empty(), follow, List.of(), outcomes::add));
 
     awaitsClocks = false;
@@ -146,7 +148,7 @@ class ProposerTest {
     assertEquals(ProposalOutcome.Reason.DISK_FULL, refused.reason());
     assertEquals(1, proposer.refusedForFullDisk());
     proposer.propose(
-        new Proposal(Optional.empty(), new Command.DeleteTopic("old"), List.of(), outcomes::add));
+        new Proposal(Optional.empty(), TestCommands.deleteTopic("old"), List.of(), outcomes::add));
     awaitEntries(1);
     proposeRelocation(100);
     // The disk check accepts the relocation. It fails for another reason: the group has a lower
@@ -172,13 +174,13 @@ class ProposerTest {
 
     awaitEntries(1);
     assertEquals(
-        new Command.RaiseLevel(2, "x"), decoded(0).commands().get(0).command(), "and no other");
+        TestCommands.raiseLevel(2, "x"), decoded(0).commands().get(0).command(), "and no other");
   }
 
   private void raise(int level) {
     proposer.propose(
         new Proposal(
-            Optional.empty(), new Command.RaiseLevel(level, "x"), List.of(), outcomes::add));
+            Optional.empty(), TestCommands.raiseLevel(level, "x"), List.of(), outcomes::add));
   }
 
   @Test
@@ -276,7 +278,7 @@ class ProposerTest {
     proposer.propose(
         new Proposal(
             Optional.empty(),
-            new Command.AdvanceTime(),
+            TestCommands.advanceTime(),
             List.of(),
             outcomes::add,
             OptionalLong.of(term)));
@@ -305,7 +307,7 @@ class ProposerTest {
           new PendingCommand(
               new Proposal(
                   Optional.empty(),
-                  new Command.AdvanceTime(),
+                  TestCommands.advanceTime(),
                   List.of(),
                   outcome -> {
                     if (fails) {
@@ -423,7 +425,7 @@ class ProposerTest {
 
     awaitEntries(1);
     assertTrue(lastSentNanos - began >= Proposer.SHARING_NANOS);
-    assertInstanceOf(Command.SettleLeases.class, decoded(0).commands().get(0).command());
+    assertTrue(decoded(0).commands().get(0).command().hasSettleLeases());
   }
 
   @Test
@@ -445,11 +447,10 @@ class ProposerTest {
   private Proposal settlement(int messages) {
     var offsets = new OffsetSet.Builder();
     offsets.add(0, messages);
-    var ack =
-        new Command.Settlement(Command.SettlementKind.ACK, new LeaseId(1, 0), offsets.build(), 0);
+    var ack = TestCommands.settlement(SettleLeases.Kind.ACK, new LeaseId(1, 0), offsets.build(), 0);
     return new Proposal(
         Optional.empty(),
-        new Command.SettleLeases("g", "t", 0, 0, List.of(ack)),
+        TestCommands.settleLeases("g", "t", 0, 0, List.of(ack)),
         List.of(),
         outcomes::add);
   }
@@ -470,24 +471,24 @@ class ProposerTest {
 
   private void proposeRelocation(int bytes) {
     var body =
-        new Command.Body(
-            new BodyAddress(1, 0), 0, bytes, List.of(new Command.RunKey(1, 0, 0)), List.of());
+        TestCommands.body(
+            new BodyAddress(1, 0), bytes, List.of(TestCommands.runKey(1, 0, 0)), List.of());
     proposer.propose(
         new Proposal(
             Optional.empty(),
-            new Command.RelocateBodies(List.of(body)),
+            TestCommands.relocateBodies(List.of(body)),
             List.of(ByteBuffer.allocate(bytes)),
             outcomes::add));
   }
 
-  private static Command send(int bytes) {
-    return new Command.SendMessages(
-        new Command.ProducerSequence("p", 1, 1),
-        List.of(new Command.Run("t", 0, 1, 0, bytes, List.of())));
+  private static LogCommand send(int bytes) {
+    return TestCommands.sendMessages(
+        TestCommands.producerSequence("p", 1, 1),
+        List.of(TestCommands.run("t", 0, 1, 0, bytes, List.of())));
   }
 
-  private static int bytesOf(Command command) {
-    return ((Command.SendMessages) command).runs().get(0).bytes();
+  private static int bytesOf(LogCommand command) {
+    return command.getSendMessages().getRuns(0).getRecordBytes();
   }
 
   private Decoded decoded(int entry) {

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.model.Applied;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.StateRecords.DigestAt;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.store.RocksTables;
@@ -17,6 +17,7 @@ import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.RowHash;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads.Row;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.SystemScheduler;
 import io.keelmq.testing.Progress;
@@ -49,7 +50,9 @@ class RowSumsTest {
     for (int i = 1; i <= count; i++) {
       var entry = new LogEntryInfo(i, 1, i);
       state.apply(
-          entry, Optional.empty(), new Command.CreateTopic("t" + i, TopicType.NORMAL, 3, 0));
+          entry,
+          Optional.empty(),
+          new PlacedCommand(TestCommands.createTopic("t" + i, TopicType.NORMAL, 3, 0)));
       state.finish(entry);
     }
     store.commit();
@@ -74,7 +77,9 @@ class RowSumsTest {
       for (int i = 1_001; i <= 3_000; i++) {
         var entry = new LogEntryInfo(i, 1, i);
         rest.apply(
-            entry, Optional.empty(), new Command.CreateTopic("t" + i, TopicType.NORMAL, 3, 0));
+            entry,
+            Optional.empty(),
+            new PlacedCommand(TestCommands.createTopic("t" + i, TopicType.NORMAL, 3, 0)));
         rest.finish(entry);
       }
       other.commit();

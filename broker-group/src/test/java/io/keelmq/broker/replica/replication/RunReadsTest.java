@@ -5,13 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.replica.FailingDisk;
-import io.keelmq.broker.state.codec.CommandEncoder;
 import io.keelmq.broker.state.codec.LogEntryBytes;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.raftlog.CorruptLogException;
 import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
@@ -74,7 +75,7 @@ class RunReadsTest {
       send(
           IntStream.range(0, 200)
               .mapToObj(i -> run("t" + i / 2, i % 2, BYTES))
-              .toArray(Command.Run[]::new));
+              .toArray(Run[]::new));
     }
 
     // The runs of the two queues are adjacent, which must not start a read-ahead.
@@ -89,7 +90,7 @@ class RunReadsTest {
     send(
         IntStream.range(0, 18)
             .mapToObj(bits -> run("t", 0, 1 + random.nextInt(1 << bits)))
-            .toArray(Command.Run[]::new));
+            .toArray(Run[]::new));
 
     StoredRun all = stored("t", 0, 0);
 
@@ -100,10 +101,10 @@ class RunReadsTest {
   @Test
   void theChecksumFollowsADelayedMessageIntoItsQueueAndItsRetry() {
     script.raised().topic("t", 1, TopicType.DELAY);
-    send(StateScript.held("t", 0, 0, Command.Placing.at(StateScript.time(1_000))));
-    script.at(1_000).apply(new Command.AdvanceTime());
-    script.apply(new Command.SendBack("g", "t", 0, 0, 1, OptionalLong.of(1_000)));
-    script.at(2_000).apply(new Command.AdvanceTime());
+    send(StateScript.held("t", 0, 0, Placing.at(StateScript.time(1_000))));
+    script.at(1_000).apply(TestCommands.advanceTime());
+    script.apply(TestCommands.sendBack("g", "t", 0, 0, 1, OptionalLong.of(1_000)));
+    script.at(2_000).apply(TestCommands.advanceTime());
 
     StoredRun retry = stored("%RETRY%g", 0, 0);
 
@@ -115,7 +116,7 @@ class RunReadsTest {
     script.raised().topic("t", 1);
     // The length, the marks of zstd and of 100 bytes, and the field of the body.
     byte[] record = HexFormat.of().parseHex("10" + "00020064" + "7a0a28b52ffd206423030061");
-    send(record, run("t", 0, 103).storedAs(record.length));
+    send(record, TestCommands.storedAs(run("t", 0, 103), record.length));
     long before = disk.bytesRead();
 
     ByteBuffer plain = served.records(stored("t", 0, 0)).orElseThrow();
@@ -131,7 +132,7 @@ class RunReadsTest {
   @Test
   void aCompressedRunSharesNoRow() {
     script.raised().topic("t", 1);
-    Command.Run compressed = run("t", 0, 4 << 20).storedAs(BYTES);
+    Run compressed = TestCommands.storedAs(run("t", 0, 4 << 20), BYTES);
     send(run("t", 0, BYTES), compressed, compressed, run("t", 0, BYTES));
 
     for (int offset = 0; offset < 4; offset++) {
@@ -178,17 +179,17 @@ class RunReadsTest {
     assertEquals(List.of(), reported);
   }
 
-  private static Command.Run run(String topic, int queue, int bytes) {
-    return new Command.Run(topic, queue, 1, 0, bytes, List.of());
+  private static Run run(String topic, int queue, int bytes) {
+    return TestCommands.run(topic, queue, 1, 0, bytes, List.of());
   }
 
-  private void send(Command.Run... runs) {
-    byte[] records = new byte[Arrays.stream(runs).mapToInt(Command.Run::storedBytes).sum()];
+  private void send(Run... runs) {
+    byte[] records = new byte[Arrays.stream(runs).mapToInt(Run::storedBytes).sum()];
     random.nextBytes(records);
     send(records, runs);
   }
 
-  private void send(byte[] records, Command.Run... runs) {
+  private void send(byte[] records, Run... runs) {
     while (log.last() < script.log.size()) {
       append(ByteBuffer.allocate(1));
     }
@@ -196,12 +197,12 @@ class RunReadsTest {
     ByteBuffer entry =
         LogEntryBytes.encode(
             1,
-            List.of(CommandEncoder.encode(Optional.empty(), send)),
+            List.of(LogEntryBytes.logged(Optional.empty(), send.command())),
             List.of(ByteBuffer.wrap(records)));
     append(entry);
     StateScript.expect(
         Reply.Stored.class,
-        script.apply(LogEntryBytes.decode(log.last(), entry).commands().get(0).command()));
+        script.apply(LogEntryBytes.decode(log.last(), entry).commands().get(0)));
   }
 
   private void append(ByteBuffer data) {

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.replica.ReplicaCluster;
 import io.keelmq.broker.replica.SnapshotCluster;
 import io.keelmq.broker.replica.snapshot.SnapshotCounters;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
@@ -47,8 +47,8 @@ class DeadBytesTest {
                 options.withRetention(RetentionPolicy.DEFAULT.withRest(Duration.ofMillis(200))));
       }
       cluster.begin();
-      cluster.group.apply(new Command.RaiseLevel(2, "test"));
-      cluster.group.apply(new Command.CreateTopic("large", TopicType.NORMAL, 1, 0));
+      cluster.group.apply(TestCommands.raiseLevel(2, "test"));
+      cluster.group.apply(TestCommands.createTopic("large", TopicType.NORMAL, 1, 0));
       for (int i = 1; i <= 20; i++) {
         cluster.send(1);
         sendLarge(cluster, i);
@@ -56,7 +56,7 @@ class DeadBytesTest {
       cluster.group.awaitApplied(cluster.group.leader().state().applied().index());
       assertTrue(segmentBytes() > 2 * 20 * MIB);
 
-      cluster.group.apply(new Command.DeleteTopic("large"));
+      cluster.group.apply(TestCommands.deleteTopic("large"));
 
       // A folder may be deleted during the walk.
       Progress.untilDespite(UncheckedIOException.class, () -> segmentBytes(), found -> found < MIB);
@@ -69,8 +69,8 @@ class DeadBytesTest {
   @Test
   void aFollowerThatIsDownKeepsItsPlaceInTheLogWhileLinksAreDropped() throws Exception {
     try (var cluster = new SnapshotCluster(folder, 3).begin()) {
-      cluster.group.apply(new Command.RaiseLevel(2, "test"));
-      cluster.group.apply(new Command.CreateTopic("large", TopicType.NORMAL, 1, 0));
+      cluster.group.apply(TestCommands.raiseLevel(2, "test"));
+      cluster.group.apply(TestCommands.createTopic("large", TopicType.NORMAL, 1, 0));
       for (int i = 1; i <= 17; i++) {
         sendLarge(cluster, i);
       }
@@ -84,7 +84,7 @@ class DeadBytesTest {
       cluster.send(2);
       long before = SnapshotCluster.snapshot(leader).index();
 
-      cluster.group.apply(new Command.DeleteTopic("large"));
+      cluster.group.apply(TestCommands.deleteTopic("large"));
       cluster.group.until(() -> ReplicaCluster.metric(leader, "keelmq_snapshot_index") > before);
       var back = cluster.group.open(away);
 
@@ -124,9 +124,9 @@ class DeadBytesTest {
 
   private static void sendLarge(SnapshotCluster cluster, int sequence) {
     cluster.group.apply(
-        new Command.SendMessages(
-            new Command.ProducerSequence("of-large", 1, sequence),
-            List.of(new Command.Run("large", 0, 1, 0, MIB, List.of()))),
+        TestCommands.sendMessages(
+            TestCommands.producerSequence("of-large", 1, sequence),
+            List.of(TestCommands.run("large", 0, 1, 0, MIB, List.of()))),
         ByteBuffer.allocate(MIB));
   }
 

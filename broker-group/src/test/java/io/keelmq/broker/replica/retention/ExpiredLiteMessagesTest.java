@@ -3,11 +3,11 @@ package io.keelmq.broker.replica.retention;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.broker.state.topics.Deletions;
 import java.nio.file.Path;
 import java.util.List;
@@ -52,8 +52,8 @@ class ExpiredLiteMessagesTest {
     var lite = new LiteScript(LiteScript.withTopic(90_000, EXPIRY_MILLIS), "g");
     lite.script()
         .apply(
-            new Command.CommitOffsets(
-                "g", LiteScript.TOPIC, 0, List.of(new Command.QueueOffset(0, 0))));
+            TestCommands.commitOffsets(
+                "g", LiteScript.TOPIC, 0, List.of(TestCommands.queueOffset(0, 0))));
     try (var replica = new LedgerStore(folder.resolve("store"), lite.script())) {
       sendAroundAThousandOthers(lite);
       lite.pass(40_000);
@@ -82,7 +82,7 @@ class ExpiredLiteMessagesTest {
     lite.pass(40_000);
     assertEquals(1_002, bodies(lite).size());
 
-    script.apply(new Command.RaiseLevel(7, "test"));
+    script.apply(TestCommands.raiseLevel(7, "test"));
     lite.pass(0);
 
     assertEquals(List.of(0L, 1_001L), bodies(lite));

@@ -11,13 +11,14 @@ import io.keelmq.broker.replica.RaftReplicaOptions;
 import io.keelmq.broker.replica.ReplicaCluster;
 import io.keelmq.broker.replica.SnapshotCluster;
 import io.keelmq.broker.replica.datadir.StorageLimits;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Progress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -72,16 +73,15 @@ class LeaderRetentionTest {
   }
 
   private static void raise(SnapshotCluster cluster) {
-    cluster.group.apply(new Command.RaiseLevel(Feature.RELOCATED_BODIES.level(), "test"));
+    cluster.group.apply(TestCommands.raiseLevel(Feature.RELOCATED_BODIES.level(), "test"));
   }
 
-  private static void sendTo(
-      SnapshotCluster cluster, String topic, int number, Command.Placing placing) {
+  private static void sendTo(SnapshotCluster cluster, String topic, int number, Placing placing) {
     ByteBuffer record = ReplicaCluster.record(topic + number);
     cluster.group.apply(
-        new Command.SendMessages(
-            new Command.ProducerSequence("of-" + topic, 1, number),
-            List.of(new Command.Run(topic, 0, 1, 0, record.remaining(), List.of(), placing))),
+        TestCommands.sendMessages(
+            TestCommands.producerSequence("of-" + topic, 1, number),
+            List.of(TestCommands.run(topic, 0, 1, 0, record.remaining(), List.of(), placing))),
         record);
   }
 
@@ -127,35 +127,36 @@ class LeaderRetentionTest {
 
   /** Sends a delayed message, then alternates between a retained and a short-lived topic. */
   private static void fill(SnapshotCluster cluster, int rounds) {
-    cluster.group.apply(new Command.CreateTopic(KEPT, TopicType.NORMAL, 1, 0));
-    cluster.group.apply(new Command.CreateTopic(LATER, TopicType.DELAY, 1, 0));
+    cluster.group.apply(TestCommands.createTopic(KEPT, TopicType.NORMAL, 1, 0));
+    cluster.group.apply(TestCommands.createTopic(LATER, TopicType.DELAY, 1, 0));
     long now = cluster.group.leader().state().applied().timeMillis();
-    sendTo(cluster, LATER, 1, Command.Placing.at(now + 3_600_000));
+    sendTo(cluster, LATER, 1, Placing.at(now + 3_600_000));
     for (int i = 1; i <= rounds; i++) {
-      sendTo(cluster, KEPT, i, Command.Placing.AT_ONCE);
+      sendTo(cluster, KEPT, i, Placing.AT_ONCE);
       cluster.send(30);
     }
-    cluster.group.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(1)));
+    cluster.group.apply(TestCommands.alterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(1)));
   }
 
   @Test
   void compressedRunsMoveAsTheyAreStored() throws Exception {
     try (var cluster = begin(LeaderRetentionTest::hurried)) {
       for (int level = 3; level <= Feature.COMPRESSED_BODIES.level(); level++) {
-        cluster.group.apply(new Command.RaiseLevel(level, "test"));
+        cluster.group.apply(TestCommands.raiseLevel(level, "test"));
       }
-      cluster.group.apply(new Command.CreateTopic(LATER, TopicType.MIXED, 1, 0));
+      cluster.group.apply(TestCommands.createTopic(LATER, TopicType.MIXED, 1, 0));
       ByteBuffer record = ReplicaCluster.record("retention inflates nothing");
-      for (var placing : List.of(Command.Placing.AT_ONCE, Command.Placing.onCommit(3_600_000))) {
+      for (var placing : List.of(Placing.AT_ONCE, Placing.onCommit(3_600_000))) {
         var run =
-            new Command.Run(LATER, 0, 1, 0, 4 << 20, List.of(), placing).storedAs(record.limit());
+            TestCommands.storedAs(
+                TestCommands.run(LATER, 0, 1, 0, 4 << 20, List.of(), placing), record.limit());
         cluster.group.apply(
-            StateScript.batch("half-" + placing.half(), 1, run), record.duplicate());
+            StateScript.batch("half-" + placing.half(), 1, run).command(), record.duplicate());
       }
       var leader = cluster.group.leader();
       long sent = held(leader).get(0).run().logIndex();
       cluster.send(300);
-      cluster.group.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(1)));
+      cluster.group.apply(TestCommands.alterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(1)));
       cluster.snapshotTwice(leader);
 
       cluster.group.until(() -> runs(leader, LATER).get(0).logIndex() > sent);
@@ -447,7 +448,7 @@ class LeaderRetentionTest {
       int bytes = runs(cluster.group.leader(), TOPIC).get(0).bytes() + 1;
 
       cluster.group.apply(
-          new Command.AlterTopic(
+          TestCommands.alterTopic(
               TOPIC, OptionalInt.empty(), OptionalLong.empty(), OptionalLong.of(10L * bytes)));
 
       for (var replica : cluster.group.replicas()) {

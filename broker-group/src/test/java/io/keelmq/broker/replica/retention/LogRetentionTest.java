@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.ReplicaCluster;
 import io.keelmq.broker.replica.SnapshotCluster;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Progress;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -38,9 +38,9 @@ class LogRetentionTest {
   private static void sendTo(SnapshotCluster cluster, String topic, int number) {
     ByteBuffer record = ReplicaCluster.record("of " + topic);
     cluster.group.apply(
-        new Command.SendMessages(
-            new Command.ProducerSequence("another", 1, number),
-            List.of(new Command.Run(topic, 0, 1, 0, record.remaining(), List.of()))),
+        TestCommands.sendMessages(
+            TestCommands.producerSequence("another", 1, number),
+            List.of(TestCommands.run(topic, 0, 1, 0, record.remaining(), List.of()))),
         record);
   }
 
@@ -57,12 +57,12 @@ class LogRetentionTest {
   void freesWhatNoMessageLiesInAndNothingElse() throws Exception {
     try (var cluster = new SnapshotCluster(folder, 3).begin()) {
       cluster.send(60);
-      cluster.group.apply(new Command.CreateTopic(KEPT, TopicType.NORMAL, 1, 0));
+      cluster.group.apply(TestCommands.createTopic(KEPT, TopicType.NORMAL, 1, 0));
       sendTo(cluster, KEPT, 1);
       cluster.send(60);
       var leader = cluster.group.leader();
       StoredRun kept = runOf(leader, KEPT);
-      cluster.group.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(1)));
+      cluster.group.apply(TestCommands.alterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(1)));
       cluster.group.awaitApplied(leader.state().applied().index());
 
       for (var replica : cluster.group.replicas()) {
@@ -75,7 +75,7 @@ class LogRetentionTest {
             () -> ReplicaCluster.metric(replica, "keelmq_log_segments_freed_total") > 0);
       }
 
-      cluster.group.apply(new Command.DeleteTopic(KEPT));
+      cluster.group.apply(TestCommands.deleteTopic(KEPT));
       cluster.send(5);
       cluster.group.awaitApplied(leader.state().applied().index());
       for (var replica : cluster.group.replicas()) {
@@ -92,9 +92,9 @@ class LogRetentionTest {
       cluster.send(60);
       cluster.group.close(away);
       cluster.send(60);
-      cluster.group.apply(new Command.CreateTopic(KEPT, TopicType.NORMAL, 1, 0));
+      cluster.group.apply(TestCommands.createTopic(KEPT, TopicType.NORMAL, 1, 0));
       sendTo(cluster, KEPT, 1);
-      cluster.group.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(1)));
+      cluster.group.apply(TestCommands.alterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(1)));
       cluster.send(60);
       var leader = cluster.group.leader();
       long kept = runOf(leader, KEPT).logIndex();

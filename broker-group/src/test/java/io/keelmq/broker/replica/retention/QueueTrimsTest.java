@@ -4,13 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.testing.PassingTables;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.Trim;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -75,13 +76,13 @@ class QueueTrimsTest {
 
   private void limit(long bytes) {
     script.apply(
-        new Command.AlterTopic(
+        TestCommands.alterTopic(
             "t", OptionalInt.empty(), OptionalLong.empty(), OptionalLong.of(bytes)));
     trims.noteChanges();
   }
 
-  private static List<Long> ends(List<Command.Trim> found) {
-    return found.stream().map(Command.Trim::toOffset).toList();
+  private static List<Long> ends(List<Trim> found) {
+    return found.stream().map(Trim::getToOffset).toList();
   }
 
   @Test
@@ -94,8 +95,8 @@ class QueueTrimsTest {
     var byDisk = new HashSet<Integer>();
 
     for (int step = 0; step < 2; step++) {
-      trims.bySize().forEach(trim -> bySize.add(trim.queue()));
-      trims.byDisk(script.log.size(), 0).forEach(trim -> byDisk.add(trim.queue()));
+      trims.bySize().forEach(trim -> bySize.add(trim.getQueue()));
+      trims.byDisk(script.log.size(), 0).forEach(trim -> byDisk.add(trim.getQueue()));
       send(1, 1);
       trims.noteChanges();
     }
@@ -108,10 +109,10 @@ class QueueTrimsTest {
   void aSizeLimitPassesAnImportedRetry() {
     script.topic("t", 1);
     send(1, 5);
-    script.apply(new Command.CreateConsumerGroup("g", ConsumptionKind.LEASE));
-    script.apply(new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(0, 5))));
+    script.apply(TestCommands.createConsumerGroup("g", ConsumptionKind.LEASE));
+    script.apply(TestCommands.importOffsets("g", "t", List.of(TestCommands.queueOffset(0, 5))));
     script.apply(
-        new Command.ImportRetries("g", "t", 0, List.of(new Command.ImportedRetry(2, 1, 0, 0))));
+        TestCommands.importRetries("g", "t", 0, List.of(TestCommands.importedRetry(2, 1, 0, 0))));
 
     limit(10);
 
@@ -129,8 +130,8 @@ class QueueTrimsTest {
 
     send(1, 3);
     trims.noteChanges();
-    List<Command.Trim> found = trims.bySize();
-    script.apply(new Command.TrimQueues(found));
+    List<Trim> found = trims.bySize();
+    script.apply(TestCommands.trimQueues(found));
 
     assertEquals(List.of(3L), ends(found));
     assertTrue(runsRead <= 20, runsRead + " rows");
@@ -181,7 +182,7 @@ class QueueTrimsTest {
     script.at(50_000);
     send(1, 300);
 
-    script.at(70_000).apply(new Command.AdvanceTime());
+    script.at(70_000).apply(TestCommands.advanceTime());
 
     assertEquals(3, script.view.bounds(1, 0).firstOffset());
     assertTrue(runsRead <= 10, runsRead + " rows");

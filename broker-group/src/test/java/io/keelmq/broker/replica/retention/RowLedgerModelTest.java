@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.BodyAddress;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.broker.state.topics.RelocationPlay;
 import io.keelmq.testing.Seeds;
 import java.nio.file.Path;
@@ -76,9 +76,9 @@ class RowLedgerModelTest {
       }
       assertTrue(script.view.topic("%RETRY%o").isPresent(), "seed " + seed);
       replica.countAll();
-      script.view.topics().forEach(topic -> script.apply(new Command.DeleteTopic(topic.name())));
+      script.view.topics().forEach(topic -> script.apply(TestCommands.deleteTopic(topic.name())));
       while (script.tables.rows(Table.RUNS) + script.tables.rows(Table.HELD) > 0) {
-        script.apply(new Command.AdvanceTime());
+        script.apply(TestCommands.advanceTime());
         replica.catchUp();
         compare(replica);
       }
@@ -93,10 +93,10 @@ class RowLedgerModelTest {
     switch (random.nextInt(30)) {
       case 0 ->
           script.apply(
-              new Command.TrimQueues(
-                  List.of(new Command.Trim(kept, 0, offset, new Command.ByPurge()))));
+              TestCommands.trimQueues(
+                  List.of(TestCommands.trim(kept, 0, offset, TestCommands.byPurge()))));
       case 1, 2, 3 ->
-          script.apply(new Command.SendBack("o", "kept", 0, offset, 1, OptionalLong.of(5_000)));
+          script.apply(TestCommands.sendBack("o", "kept", 0, offset, 1, OptionalLong.of(5_000)));
       default -> {}
     }
   }

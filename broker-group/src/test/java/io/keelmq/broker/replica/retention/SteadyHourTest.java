@@ -5,13 +5,15 @@ import static io.keelmq.broker.state.testing.StateScript.expect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LockOwner;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -40,8 +42,8 @@ class SteadyHourTest {
   @Test
   void rowsSegmentsAndWorkStayFlat() {
     script.apply(
-        new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(RETENTION_MILLIS)));
-    script.apply(new Command.CreateTopic("delayed", TopicType.DELAY, 1, RETENTION_MILLIS));
+        TestCommands.alterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(RETENTION_MILLIS)));
+    script.apply(TestCommands.createTopic("delayed", TopicType.DELAY, 1, RETENTION_MILLIS));
     try (var replica = new LedgerStore(folder.resolve("store"), script)) {
       runAThird(replica);
 
@@ -80,17 +82,16 @@ class SteadyHourTest {
     leases.at(millis).advanceTime();
     long offset = leases.end();
     expect(Reply.Stored.class, script.apply(StateScript.byId(client, TOPIC, 0, "m" + millis)));
-    var delayed =
-        StateScript.held("delayed", 0, 0, Command.Placing.at(script.nowMillis() + 30_000));
+    var delayed = StateScript.held("delayed", 0, 0, Placing.at(script.nowMillis() + 30_000));
     // One streaming producer, because each is remembered for a day.
     expect(Reply.Stored.class, script.apply(StateScript.batch("p", offset + 1, delayed)));
 
     assertEquals(1, leases.ack(leases.grantTo(offset + 1).get(0).id(), offset));
 
-    var lock = new Command.LockQueues("pulling", TOPIC, new LockOwner(client, "host"), List.of(0));
+    var lock = TestCommands.lockQueues("pulling", TOPIC, new LockOwner(client, "host"), List.of(0));
     expect(Reply.Locked.class, script.apply(lock));
-    var commit = new Command.Commit(0, offset + 1, Command.Commit.ANY_EPOCH);
-    script.apply(new Command.SetOffsets("pulling", TOPIC, List.of(commit)));
+    var commit = TestCommands.commit(0, offset + 1, Commands.ANY_EPOCH);
+    script.apply(TestCommands.setOffsets("pulling", TOPIC, List.of(commit)));
     assertEquals(
         OptionalLong.of(offset + 1), script.view.committed("pulling", leases.topicId(), 0));
   }

@@ -18,14 +18,15 @@ import io.keelmq.broker.replica.retention.LogRetention;
 import io.keelmq.broker.replica.retention.RowLedger;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.store.RowObserver;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.raftlog.LinkedSegment;
 import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentSummary;
@@ -112,7 +113,7 @@ class LogRetentionRacesTest {
   private void apply(int index, int appliedTerm) {
     log.append(List.of(new LogRecord(index, 1, LogRecord.Type.DATA, ByteBuffer.allocate(1_000))));
     var entry = new LogEntryInfo(index, appliedTerm, index);
-    state.apply(entry, Optional.empty(), new Command.AdvanceTime());
+    state.apply(entry, Optional.empty(), new PlacedCommand(TestCommands.advanceTime()));
     state.finish(entry);
     store.commit();
   }

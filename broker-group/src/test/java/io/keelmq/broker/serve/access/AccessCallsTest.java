@@ -11,7 +11,7 @@ import io.keelmq.access.Need;
 import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.Account;
@@ -194,7 +194,7 @@ class AccessCallsTest {
     for (String line : Files.readAllLines(Path.of("src/test/resources/golden/access-1.txt"))) {
       String[] row = line.split(" ", -1);
       group.apply(
-          new Command.PutAccess(
+          TestCommands.putAccess(
               state().accessVersion(), row[0], ByteBuffer.wrap(HexFormat.of().parseHex(row[1]))));
     }
 

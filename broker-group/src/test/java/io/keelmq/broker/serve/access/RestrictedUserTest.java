@@ -9,8 +9,8 @@ import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.edge.guard.EdgeSecurity;
@@ -112,7 +112,7 @@ class RestrictedUserTest {
 
   @Test
   void itsDelayedMessagesCountAsStorage() {
-    cluster.group.raised().apply(new Command.CreateTopic("shop-normal", TopicType.NORMAL, 1, 0));
+    cluster.group.raised().apply(TestCommands.createTopic("shop-normal", TopicType.NORMAL, 1, 0));
     restrict();
     security
         .quotas()

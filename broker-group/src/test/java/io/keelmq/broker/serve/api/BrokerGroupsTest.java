@@ -19,8 +19,8 @@ import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.api.testing.TestReader;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AdminGrpc;
@@ -69,7 +69,7 @@ class BrokerGroupsTest {
     cluster = brokers;
     other = cluster.host(OTHER, 1, 2);
     cluster.createTopic("t", 1);
-    other.apply(new Command.CreateTopic("t", TopicType.NORMAL, 1, 0));
+    other.apply(TestCommands.createTopic("t", TopicType.NORMAL, 1, 0));
   }
 
   @AfterEach
@@ -176,7 +176,7 @@ class BrokerGroupsTest {
   /** Goal: what an operator sees through any broker. Method: a query, which reads the state. */
   @Test
   void answersQueriesOfAGroupElsewhere() {
-    other.apply(new Command.CreateTopic("only-there", TopicType.NORMAL, 1, 0));
+    other.apply(TestCommands.createTopic("only-there", TopicType.NORMAL, 1, 0));
 
     assertEquals(
         2, admin(0, OTHER).listTopics(ListTopicsRequest.getDefaultInstance()).getTopicsCount());

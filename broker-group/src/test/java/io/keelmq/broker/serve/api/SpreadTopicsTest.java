@@ -20,11 +20,10 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.api.testing.TestReader;
-import io.keelmq.broker.state.codec.CatalogueCodec;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.server.Timing;
@@ -55,7 +54,7 @@ class SpreadTopicsTest {
   void start() throws Exception {
     cluster = new ApiCluster(5, 3);
     cluster.group.raised();
-    cluster.group.apply(new Command.PutBrokerGroups(GROUPS, 0));
+    cluster.group.apply(TestCommands.putBrokerGroups(GROUPS, 0));
     topic = place("t", TopicType.NORMAL, even(0, 0, 6), 0);
   }
 
@@ -67,7 +66,7 @@ class SpreadTopicsTest {
   private Topic place(String name, TopicType type, Spread spread, long replaces) {
     return placed(
         cluster.group.apply(
-            new Command.PlaceTopic(name, type, 0, 0, spread, OptionalLong.of(replaces))));
+            TestCommands.placeTopic(name, type, 0, 0, spread, OptionalLong.of(replaces))));
   }
 
   private static <S extends AbstractStub<S>> S ofFirstGroup(S stub) {
@@ -105,8 +104,7 @@ class SpreadTopicsTest {
   @Test
   void aMessageGoesToTheQueueThatEveryProgramSelects() {
     var layout =
-        TopicLayout.ofSpread(
-            "t", io.keelmq.v1.TopicType.NORMAL, CatalogueCodec.spread(topic.spread().get()));
+        TopicLayout.ofSpread("t", io.keelmq.v1.TopicType.NORMAL, topic.spread().get().toProto());
     int stored = 0;
     for (int i = 0; i < 60; i++) {
       String key = i % 3 == 0 ? "m" + i : i % 3 == 1 ? "key" + i : "group" + i;
@@ -200,7 +198,7 @@ class SpreadTopicsTest {
   @Test
   void operatorsSeeTheQueuesOfTheGroupAndHowTheTopicIsSpread() {
     var admin = ofFirstGroup(cluster.admin(0));
-    var spread = CatalogueCodec.spread(topic.spread().get());
+    var spread = topic.spread().get().toProto();
 
     var described = admin.describeTopic(DescribeTopicRequest.newBuilder().setTopic("t").build());
 

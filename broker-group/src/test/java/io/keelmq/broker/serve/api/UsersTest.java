@@ -10,8 +10,8 @@ import io.grpc.ClientInterceptors;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.SocketCluster;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.CallSignature;
 import io.keelmq.common.Credentials;
@@ -81,7 +81,7 @@ class UsersTest {
   void aCallOfAGroupElsewhereKeepsItsUser() throws Exception {
     cluster = new SocketCluster(List.of(withAlice(), withAlice()));
     var other = cluster.host("g1", 1);
-    other.apply(new Command.CreateTopic("only-there", TopicType.NORMAL, 1, 0));
+    other.apply(TestCommands.createTopic("only-there", TopicType.NORMAL, 1, 0));
     Channel named =
         ClientInterceptors.intercept(cluster.channel(0), BrokerGroupHeader.naming("g1"));
 

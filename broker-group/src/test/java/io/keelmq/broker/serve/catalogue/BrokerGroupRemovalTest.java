@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.model.Spread;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AddBrokerGroupRequest;
 import io.keelmq.v1.BrokerGroup;
@@ -23,6 +23,7 @@ import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendResponse;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
+import io.keelmq.v1.log.LogCommand;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -88,7 +89,7 @@ class BrokerGroupRemovalTest {
   void waitsForAGroupThatHasStartedAndNeverCommitted() {
     send("m1");
     second.apply(commit("audit", 0, 1));
-    second.apply(new Command.StartOffsets("flink", "t", 0));
+    second.apply(TestCommands.startOffsets("flink", "t", 0));
 
     awaitReasons("consumer group flink has not consumed topic t");
   }
@@ -152,11 +153,11 @@ class BrokerGroupRemovalTest {
 
   @Test
   void aChangeOfTheCatalogueVoidsTheCheck() {
-    first.apply(new Command.DrainBrokerGroup("g1", true));
+    first.apply(TestCommands.drainBrokerGroup("g1", true));
     long checked = first.state().catalogueVersion();
     create("u");
 
-    first.apply(new Command.RemoveBrokerGroup("g1", checked));
+    first.apply(TestCommands.removeBrokerGroup("g1", checked));
 
     assertEquals(RemovalStage.DRAINED, first.state().brokerGroups().stage("g1"));
   }
@@ -196,9 +197,9 @@ class BrokerGroupRemovalTest {
     return cluster.streams(2).send(request(id).build());
   }
 
-  private static Command commit(String group, int queue, long offset) {
-    return new Command.CommitOffsets(
-        group, "t", 0, List.of(new Command.QueueOffset(queue, offset)));
+  private static LogCommand commit(String group, int queue, long offset) {
+    return TestCommands.commitOffsets(
+        group, "t", 0, List.of(TestCommands.queueOffset(queue, offset)));
   }
 
   private BrokerGroup remove(String group, boolean force) {

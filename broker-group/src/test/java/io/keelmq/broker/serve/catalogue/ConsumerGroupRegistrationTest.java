@@ -5,11 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.google.common.util.concurrent.UncheckedExecutionException;
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.CommitOffsetsRequest;
 import io.keelmq.v1.DeleteConsumerGroupRequest;
+import io.keelmq.v1.log.LogCommand;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -66,7 +67,7 @@ class ConsumerGroupRegistrationTest {
   void leavesOutAGroupWhoseDeletionIsNotCopiedYet() {
     groups.createConsumerGroup("deleted", false);
     commit("readers");
-    groups.first.apply(new Command.DeleteConsumerGroup("deleted"));
+    groups.first.apply(TestCommands.deleteConsumerGroup("deleted"));
 
     register();
 
@@ -79,9 +80,9 @@ class ConsumerGroupRegistrationTest {
   void refusesACallerThatIsTooFarBehindToCheckTheDeletions() {
     groups.createConsumerGroup("deleted", false);
     for (int i = 0; i < CatalogueService.MAX_CHANGES; i++) {
-      groups.first.apply(new Command.CreateConsumerGroup("other-" + i, ConsumptionKind.LEASE));
+      groups.first.apply(TestCommands.createConsumerGroup("other-" + i, ConsumptionKind.LEASE));
     }
-    groups.first.apply(new Command.DeleteConsumerGroup("deleted"));
+    groups.first.apply(TestCommands.deleteConsumerGroup("deleted"));
 
     assertThrows(UncheckedExecutionException.class, this::register);
 
@@ -93,8 +94,8 @@ class ConsumerGroupRegistrationTest {
     commit("a");
     commit("b");
     groups.first.apply(
-        new Command.SetLimits(
-            List.of(new Command.LimitValue(Capacity.CONSUMER_GROUPS.label(), 1))));
+        TestCommands.setLimits(
+            List.of(TestCommands.limitValue(Capacity.CONSUMER_GROUPS.label(), 1))));
     awaitInCatalogue("a");
     long index = groups.first.state().applied().index();
 
@@ -102,7 +103,7 @@ class ConsumerGroupRegistrationTest {
 
     assertEquals(index, groups.first.state().applied().index());
     assertEquals(Optional.empty(), groups.first.state().consumerGroup("b"));
-    groups.first.apply(new Command.DeleteConsumerGroup("a"));
+    groups.first.apply(TestCommands.deleteConsumerGroup("a"));
     assertEquals(ConsumptionKind.OFFSET, awaitInCatalogue("b").kind());
   }
 
@@ -115,8 +116,8 @@ class ConsumerGroupRegistrationTest {
 
     List<String> deleted =
         copy.end(groups.second.state(), 1).stream()
-            .filter(Command.DeleteConsumerGroup.class::isInstance)
-            .map(command -> ((Command.DeleteConsumerGroup) command).consumerGroup())
+            .filter(LogCommand::hasDeleteConsumerGroup)
+            .map(command -> command.getDeleteConsumerGroup().getConsumerGroup())
             .toList();
 
     assertEquals(List.of("unused"), deleted);

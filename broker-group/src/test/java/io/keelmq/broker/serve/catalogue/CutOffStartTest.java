@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.TestConsumer;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.StateRecords.Unannounced;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.PrepareQueueRequest;
 import java.util.List;
 import java.util.Optional;
@@ -79,7 +79,7 @@ class CutOffStartTest {
   @Test
   void anAnnouncementDoesNotBringADeletedConsumerGroupBack() throws Exception {
     groups.createConsumerGroup("deleted", false);
-    groups.first.apply(new Command.DeleteConsumerGroup("deleted", OptionalLong.empty()));
+    groups.first.apply(TestCommands.deleteConsumerGroup("deleted", OptionalLong.empty()));
     groups.consume("g1", "deleted", "t").cancel();
 
     awaitAnnouncementsOfSecondGroup();
@@ -96,7 +96,7 @@ class CutOffStartTest {
   @Test
   void skipsNothingIfTheStartIsInABrokerGroupThatTheTopicDoesNotList() throws Exception {
     groups.createTopic("grown", "g1");
-    groups.first.apply(new Command.StartSubscription("g", "grown", groups.first.timeMillis()));
+    groups.first.apply(TestCommands.startSubscription("g", "grown", groups.first.timeMillis()));
     groups.passTime();
     groups.send("g1", "grown", "between");
     groups.passTime();
@@ -119,7 +119,7 @@ class CutOffStartTest {
 
   @Test
   void skipsNothingInOlderQueuesIfAMoveBringsTheConsumerGroup() throws Exception {
-    groups.first.apply(new Command.StartSubscription("g", "t", groups.first.timeMillis()));
+    groups.first.apply(TestCommands.startSubscription("g", "t", groups.first.timeMillis()));
     send("g1", "between");
     var prepare = PrepareQueueRequest.newBuilder().setQueue(2).addConsumerGroups("g");
     prepare.getIdsBuilder().setTopic("t");

@@ -8,13 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.catalogue.SpreadChanges.Move;
-import io.keelmq.broker.state.codec.CatalogueCodec;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.route.QueueChain;
 import io.keelmq.route.QueueChains;
 import io.keelmq.route.TopicLayout;
@@ -196,7 +196,7 @@ class HeadMoveTest {
     /** Each queue starts where the one before it ends, and the later moves have added no id. */
     private void checkChains() {
       QueueChains chains =
-          TopicLayout.ofSpread(TOPIC, TopicType.NORMAL, CatalogueCodec.spread(spread())).chains();
+          TopicLayout.ofSpread(TOPIC, TopicType.NORMAL, spread().toProto()).chains();
       assertEquals(EARLIER_QUEUES, chains.size(), name);
       for (int id = 0; id < chains.size(); id++) {
         assertEquals(id, chains.get(id).links().get(0).queue(), name);
@@ -318,13 +318,13 @@ class HeadMoveTest {
     run.groups.forEach(
         group ->
             group.apply(
-                new Command.CreateConsumerGroup(
+                TestCommands.createConsumerGroup(
                     "billing",
                     new io.keelmq.broker.state.model.ConsumerGroupSettings(
                         io.keelmq.broker.state.model.ConsumptionKind.LEASE, false, 3, true))));
     Spread now = run.spread();
     StateScript from = run.groups.get(GROUPS.indexOf(now.groupOf(1).orElseThrow()));
-    StateScript.expect(Reply.Done.class, from.apply(new Command.SubscribeGroup("billing", TOPIC)));
+    StateScript.expect(Reply.Done.class, from.apply(TestCommands.subscribeGroup("billing", TOPIC)));
 
     var move = new Move(1, 1, now.groupOf(1).orElseThrow(), "g2");
     new HeadMove(run, TOPIC, move, moved -> assertTrue(moved)).start(now.version());
@@ -348,7 +348,7 @@ class HeadMoveTest {
 
     Spread whole = Spread.ofWhole("g0", 4);
     Spread aimed = SpreadChanges.aimedAt(whole, GROUPS, "g0");
-    Topic spread = placed(first.apply(place("old", aimed, Command.PlaceTopic.WHOLE)));
+    Topic spread = placed(first.apply(place("old", aimed, Commands.WHOLE)));
 
     assertEquals(id, spread.id());
     assertEquals(List.of(0, 1, 2, 3), spread.ownQueues());
@@ -360,12 +360,12 @@ class HeadMoveTest {
     StateScript.expectRejected(
         io.keelmq.broker.state.model.Rejection.TOPIC_CHANGED,
         first.apply(
-            new Command.PlaceTopic(
+            TestCommands.placeTopic(
                 "old",
                 spread.type(),
                 0,
                 0,
                 SpreadChanges.grown(aimed, 5, aimed.groups()),
-                OptionalLong.of(Command.PlaceTopic.WHOLE))));
+                OptionalLong.of(Commands.WHOLE))));
   }
 }

@@ -10,10 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Commit;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.LockOwner;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Code;
@@ -72,7 +72,7 @@ class OffsetGroupsTest {
   }
 
   private void commit(int queue, long offset) throws Exception {
-    get(calls.commit("g", "t", List.of(new Commit(queue, offset, Commit.ANY_EPOCH))));
+    get(calls.commit("g", "t", List.of(TestCommands.commit(queue, offset, Commands.ANY_EPOCH))));
   }
 
   private void convert(ConsumerGroupKind kind, boolean force) {
@@ -99,7 +99,8 @@ class OffsetGroupsTest {
   void keepsARetryInTheBrokerGroupOfItsMessageUntilTheGroupIsDeleted() throws Exception {
     var batch = ApiCluster.run("t", queueIn("g1"), "a", "b", "c").getRecords();
     groups.second.apply(
-        batch("p", 1, new Command.Run("t", queueIn("g1"), 3, 0, batch.size(), List.of())),
+        batch("p", 1, TestCommands.run("t", queueIn("g1"), 3, 0, batch.size(), List.of()))
+            .command(),
         batch.asReadOnlyByteBuffer());
     assertEquals(OptionalLong.of(0), get(calls.position("g", "%RETRY%g", 1)).committed());
 
@@ -151,7 +152,9 @@ class OffsetGroupsTest {
       String name = "first-used-in-" + home;
       groups.createConsumerGroup(name, true);
 
-      get(calls.commit(name, "t", List.of(new Commit(queueIn(home), 0, Commit.ANY_EPOCH))));
+      get(
+          calls.commit(
+              name, "t", List.of(TestCommands.commit(queueIn(home), 0, Commands.ANY_EPOCH))));
 
       assertEquals(
           ConsumptionKind.OFFSET, groups.first.state().consumerGroup(name).orElseThrow().kind());
@@ -251,7 +254,7 @@ class OffsetGroupsTest {
             .setQueue(queueIn("g1"));
     request.addRetriesBuilder().setOffset(1).setFailedAttempts(3);
     groups.admin("g1").importRetries(request.build());
-    groups.second.apply(new Command.AdvanceTime());
+    groups.second.apply(TestCommands.advanceTime());
     var retry = member.delivery();
     assertEquals("[g1b] 4", TestConsumer.bodies(retry) + " " + retry.getAttempt());
     request.getRetriesBuilder(0).setOffset(3);
@@ -264,7 +267,7 @@ class OffsetGroupsTest {
     groups.createConsumerGroup("g", true);
     List.of("a", "b").forEach(id -> groups.send("g0", "moves", id));
     groups.first.apply(
-        new Command.ImportOffsets("g", "moves", List.of(new Command.QueueOffset(0, 1))));
+        TestCommands.importOffsets("g", "moves", List.of(TestCommands.queueOffset(0, 1))));
 
     groups
         .admin()

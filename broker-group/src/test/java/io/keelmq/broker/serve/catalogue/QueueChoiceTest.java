@@ -4,7 +4,6 @@ import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.codec.CatalogueCodec;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
@@ -64,7 +63,7 @@ class QueueChoiceTest {
     return TopicRoute.newBuilder()
         .setTopic("t")
         .setBrokerChoosesQueue(brokerChoosesQueue)
-        .setSpread(CatalogueCodec.spread(Spreads.even(0, version, 3)))
+        .setSpread(Spreads.even(0, version, 3).toProto())
         .build();
   }
 }

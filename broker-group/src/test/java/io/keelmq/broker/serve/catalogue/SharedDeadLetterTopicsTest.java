@@ -4,8 +4,8 @@ import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.AlterTopicRequest;
@@ -85,7 +85,7 @@ class SharedDeadLetterTopicsTest {
     setRetention("g1", 2 * HOUR);
     groups.cluster.runUntil(() -> !groups.second.state().deadLetterSettings().isEmpty());
 
-    groups.second.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(HOUR)));
+    groups.second.apply(TestCommands.alterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(HOUR)));
     assertEquals(HOUR, part(groups.second).retentionMillis());
 
     groups.cluster.runUntil(() -> part(groups.second).retentionMillis() == 2 * HOUR);

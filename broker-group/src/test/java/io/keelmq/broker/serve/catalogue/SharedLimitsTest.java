@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.SetLimitRequest;
 import org.junit.jupiter.api.Test;
@@ -32,8 +32,8 @@ class SharedLimitsTest {
   void aBrokerGroupThatWasAwayCopiesMoreThanALoweredLimitAllows() {
     try (var groups = new TwoGroups()) {
       groups.second.elect(-1);
-      groups.first.apply(new Command.CreateConsumerGroup("a", ConsumptionKind.LEASE));
-      groups.first.apply(new Command.CreateConsumerGroup("b", ConsumptionKind.LEASE));
+      groups.first.apply(TestCommands.createConsumerGroup("a", ConsumptionKind.LEASE));
+      groups.first.apply(TestCommands.createConsumerGroup("b", ConsumptionKind.LEASE));
       set(groups, "consumer-groups", 1);
 
       groups.second.elect(2);

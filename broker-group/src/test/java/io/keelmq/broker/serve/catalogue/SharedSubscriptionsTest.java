@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.TestConsumer;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Delivery;
 import io.keelmq.v1.DescribeConsumerGroupRequest;
@@ -90,7 +90,7 @@ class SharedSubscriptionsTest {
   @Test
   void theStartOfAFirstPopHoldsInTheOtherBrokerGroup() throws Exception {
     groups.createConsumerGroup("p", false);
-    groups.first.apply(new Command.StartSubscription("p", "t", 0, OptionalLong.of(0)));
+    groups.first.apply(TestCommands.startSubscription("p", "t", 0, OptionalLong.of(0)));
     sendLater("between");
 
     groups.cluster.runUntil(() -> isSubscribed(groups.second, "p", "t"));
@@ -103,11 +103,11 @@ class SharedSubscriptionsTest {
   void aPopSkipsNothingIfItsGroupHasStartedElsewhereAtTheFirstMessage(boolean announced)
       throws Exception {
     groups.createConsumerGroup("p", false);
-    groups.first.apply(new Command.SubscribeGroup("p", "t"));
+    groups.first.apply(TestCommands.subscribeGroup("p", "t"));
 
-    groups.second.apply(new Command.StartSubscription("p", "t", 0, OptionalLong.of(0)));
+    groups.second.apply(TestCommands.startSubscription("p", "t", 0, OptionalLong.of(0)));
     if (announced) {
-      groups.second.apply(new Command.StartSubscription("p", "t", groups.first.timeMillis()));
+      groups.second.apply(TestCommands.startSubscription("p", "t", groups.first.timeMillis()));
     }
 
     assertEquals(List.of("before"), firstDeliveryInSecondGroup("p", "t"));
@@ -116,7 +116,7 @@ class SharedSubscriptionsTest {
   /** As after a restore of backups from different moments. */
   @Test
   void asksForAStartThatNobodyAnnounces() throws Exception {
-    groups.first.apply(new Command.StartSubscription("g", "t", groups.first.timeMillis()));
+    groups.first.apply(TestCommands.startSubscription("g", "t", groups.first.timeMillis()));
     sendLater("between");
 
     assertEquals(List.of("between"), firstDeliveryInSecondGroup("g", "t"));
@@ -165,7 +165,7 @@ class SharedSubscriptionsTest {
     groups.createTopic("b", "g1");
     groups.deadLetter("g0", "w", "a", "one");
     groups.first.apply(
-        new Command.CommitOffsets("r", "%DLQ%w", 0, List.of(new Command.QueueOffset(0, 1))));
+        TestCommands.commitOffsets("r", "%DLQ%w", 0, List.of(TestCommands.queueOffset(0, 1))));
 
     groups.deadLetter("g1", "w", "b", "two");
     groups.cluster.advance(Duration.ofSeconds(5));

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.read.ChainBounds;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.route.QueueChain;
 import io.keelmq.v1.LocateRequest;
 import io.keelmq.v1.LocateResponse;
@@ -54,7 +54,7 @@ class SkewedStartTest {
 
   @Test
   void aLaterPollSkipsNothing() throws Exception {
-    groups.first.apply(new Command.StartSubscription("g", "t", groups.first.timeMillis()));
+    groups.first.apply(TestCommands.startSubscription("g", "t", groups.first.timeMillis()));
     sendBetween();
 
     assertEquals("between", firstInSecondGroup());

@@ -8,8 +8,8 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.route.TopicLayout;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +30,7 @@ class ReachableBrokerGroupsTest {
   void start() throws Exception {
     cluster = new ApiCluster(1, 3);
     other = cluster.host("g1", 1, 2);
-    other.apply(new Command.CreateTopic("orders", TopicType.NORMAL, 2, 0));
+    other.apply(TestCommands.createTopic("orders", TopicType.NORMAL, 2, 0));
   }
 
   @AfterEach
@@ -78,7 +78,7 @@ class ReachableBrokerGroupsTest {
     }
 
     other.apply(
-        new Command.AlterTopic(
+        TestCommands.alterTopic(
             "orders", OptionalInt.of(5), OptionalLong.empty(), OptionalLong.empty()));
 
     for (int node = 0; node < 3; node++) {

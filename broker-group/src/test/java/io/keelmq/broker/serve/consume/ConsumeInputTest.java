@@ -10,7 +10,7 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.read.TagFilter;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.SqlConsumers;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeRequest;
@@ -60,7 +60,7 @@ class ConsumeInputTest {
   @Test
   void refusesToOpenWithEachCode() throws Exception {
     cluster.group.apply(
-        new Command.CommitOffsets("offsets", "t", 0, List.of(new Command.QueueOffset(0, 0))));
+        TestCommands.commitOffsets("offsets", "t", 0, List.of(TestCommands.queueOffset(0, 0))));
     var tooManyTags =
         IntStream.rangeClosed(0, TagFilter.MAX_TAGS)
             .mapToObj(i -> "t" + i)

@@ -12,11 +12,11 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeResponse;
 import io.keelmq.v1.Delivery;
@@ -75,7 +75,7 @@ class ConsumeOrderTest {
 
   private void fifoGroup() {
     cluster.group.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 17, false)));
   }
 
@@ -236,12 +236,12 @@ class ConsumeOrderTest {
 
   @Test
   void reportsWhatRetentionTookAndContinues() throws Exception {
-    cluster.group.apply(new Command.CreateTopic("short", TopicType.NORMAL, 1, 60_000));
+    cluster.group.apply(TestCommands.createTopic("short", TopicType.NORMAL, 1, 60_000));
     publish(run("short", 0, messages(0, 5, "")));
     var early = TestConsumer.open(cluster.asyncStreams(0), consumer("c", "g", "short"), 2);
     assertEquals(List.of("m0", "m1"), bodies(early.delivery()));
     cluster.group.passTime(200_000);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
     publish(run("short", 0, messages(5, 7, "")));
 
     early.credit(10);
@@ -256,15 +256,15 @@ class ConsumeOrderTest {
 
   @Test
   void reportsWhatRetentionTookOfWhatWasGivenBack() throws Exception {
-    cluster.group.apply(new Command.CreateTopic("short", TopicType.NORMAL, 1, 60_000));
+    cluster.group.apply(TestCommands.createTopic("short", TopicType.NORMAL, 1, 60_000));
     publish(run("short", 0, messages(0, 3, "")));
     var early = TestConsumer.open(cluster.asyncStreams(0), consumer("c", "g", "short"), 3);
     var delivery = early.delivery();
     assertEquals(List.of("m0", "m1", "m2"), bodies(delivery));
     early.close();
     cluster.group.passTime(200_000);
-    cluster.group.apply(new Command.AdvanceTime());
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
 
     var late = TestConsumer.open(cluster.asyncStreams(0), consumer("d", "g", "short"), 3);
 
@@ -295,7 +295,8 @@ class ConsumeOrderTest {
     var consumer = open("c", 100);
     Delivery before = consumer.delivery();
 
-    cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 3))));
+    cluster.group.apply(
+        TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, 3))));
 
     assertEquals(List.of(before.getLease()), consumer.response().getLost().getLeasesList());
     Delivery after = consumer.delivery();
@@ -310,11 +311,11 @@ class ConsumeOrderTest {
   @Test
   void takesUpQueuesThatAreAddedAndEndsWithTheTopic() throws Exception {
     var consumer = open("c", 100);
-    cluster.group.apply(new Command.AlterTopic("t", OptionalInt.of(3), OptionalLong.empty()));
+    cluster.group.apply(TestCommands.alterTopic("t", OptionalInt.of(3), OptionalLong.empty()));
     publish(run("t", 2, messages(0, 1, "")));
     assertEquals(2, consumer.delivery().getLease().getQueue());
 
-    cluster.group.apply(new Command.DeleteTopic("t"));
+    cluster.group.apply(TestCommands.deleteTopic("t"));
 
     assertEquals(Code.TOPIC_NOT_FOUND, consumer.error().getCode());
   }

@@ -14,8 +14,8 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.SqlConsumers;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Delivery;
@@ -213,7 +213,7 @@ class ConsumeTest {
     Delivery first = consumer.delivery();
 
     cluster.group.passTime(2_000);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
 
     Delivery second = consumer.delivery();
     assertEquals(2, second.getAttempt());
@@ -423,7 +423,7 @@ class ConsumeTest {
       cluster.group.passTime(5_000);
       cluster.advance(Duration.ofSeconds(5));
       cluster.runUntil(() -> cluster.stats(0).renewals.sum() >= renewals);
-      cluster.group.apply(new Command.AdvanceTime());
+      cluster.group.apply(TestCommands.advanceTime());
     }
 
     assertEquals(0, consumer.waitingEvents());

@@ -9,8 +9,6 @@ import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.read.TagFilter;
 import io.keelmq.broker.state.leases.LeaseRowChecks;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterReason;
@@ -27,8 +25,10 @@ import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.OpenConsumer;
+import io.keelmq.v1.log.SettleLeases;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -114,10 +114,10 @@ final class FilterPlay {
     this.script = new StateScript(between).raisedTo(level);
     script.topic("t", 1);
     script.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g",
             new ConsumerGroupSettings(ConsumptionKind.LEASE, fifo, 1_000, false, KEEP_MILLIS)));
-    script.apply(new Command.SubscribeGroup("g", "t"));
+    script.apply(TestCommands.subscribeGroup("g", "t"));
   }
 
   void play(int steps) {
@@ -144,7 +144,7 @@ final class FilterPlay {
       } else {
         millis += 20_000;
         script.at(millis);
-        script.apply(new Command.AdvanceTime());
+        script.apply(TestCommands.advanceTime());
         leased.clear();
         queue.searchReady(0);
       }
@@ -156,7 +156,7 @@ final class FilterPlay {
   void raise() {
     StateScript.expect(
         Reply.Done.class,
-        script.apply(new Command.RaiseLevel(script.view.features().level() + 1, "test")));
+        script.apply(TestCommands.raiseLevel(script.view.features().level() + 1, "test")));
     newestFrom = script.view.cursor(group(), topic(), 0).orElseThrow().nextOffset();
     if (fifo && !script.view.unorderedBatches(new Subscription(topic(), group(), 0)).isEmpty()) {
       count("unordered");
@@ -181,13 +181,14 @@ final class FilterPlay {
     ByteString all = ApiCluster.records(messages);
     script.apply(
         StateScript.batch(
-            "p", ++batches, new Command.Run("t", 0, messages.size(), 0, all.size(), List.of())));
+            "p", ++batches, TestCommands.run("t", 0, messages.size(), 0, all.size(), List.of())));
     entries.put(script.view.applied().index(), all.asReadOnlyByteBuffer());
   }
 
   private void update(List<FilterText> joined, List<Integer> left, List<Integer> expired) {
     StateScript.expect(
-        Reply.Done.class, script.apply(new Command.UpdateFilters("g", "t", joined, left, expired)));
+        Reply.Done.class,
+        script.apply(TestCommands.updateFilters("g", "t", joined, left, expired)));
   }
 
   private void join(String filter) {
@@ -320,7 +321,7 @@ final class FilterPlay {
         StateScript.expect(
             Reply.Leased.class,
             script.apply(
-                new Command.GrantLeases(
+                TestCommands.grantLeases(
                     "g",
                     "t",
                     0,
@@ -397,21 +398,21 @@ final class FilterPlay {
       return;
     }
     Leased lease = leased.remove(random.nextInt(leased.size()));
-    SettlementKind kind =
+    SettleLeases.Kind kind =
         draining || random.nextInt(3) > 0
-            ? SettlementKind.ACK
-            : random.nextBoolean() ? SettlementKind.NACK : SettlementKind.RELEASE;
+            ? SettleLeases.Kind.ACK
+            : random.nextBoolean() ? SettleLeases.Kind.NACK : SettleLeases.Kind.RELEASE;
     var reply =
         StateScript.expect(
             Reply.Settled.class,
             script.apply(
-                new Command.SettleLeases(
+                TestCommands.settleLeases(
                     "g",
                     "t",
                     0,
                     0,
-                    List.of(new Command.Settlement(kind, lease.lease(), OffsetSet.EMPTY, 0)))));
-    if (kind == SettlementKind.ACK) {
+                    List.of(TestCommands.settlement(kind, lease.lease(), OffsetSet.EMPTY, 0)))));
+    if (kind == SettleLeases.Kind.ACK) {
       assertEquals(lease.offsets().size(), reply.parts().get(0).messages());
       lease.offsets().forEach(acked::add);
     }
@@ -503,7 +504,7 @@ final class FilterPlay {
   void drain() {
     draining = true;
     script.at(millis += 20_000);
-    script.apply(new Command.AdvanceTime());
+    script.apply(TestCommands.advanceTime());
     leased.clear();
     newLeader();
     consumers.keySet().forEach(filter -> update(List.of(text(filter)), List.of(), List.of()));

@@ -9,12 +9,12 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.GroupFilter;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.ClientDetails;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeResponse;
@@ -50,7 +50,7 @@ class GroupFiltersTest {
     cluster.group.raised();
     cluster.createTopic("t", 1);
     cluster.group.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 17, false, KEEP_MILLIS)));
     producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
     producer.opened();
@@ -284,7 +284,7 @@ class GroupFiltersTest {
     cluster.runUntil(() -> cursor().unclaimed() == 1);
 
     pass(2 * KEEP_MILLIS);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
 
     assertEquals(0, cursor().unclaimed());
     assertEquals(1, cursor().skipped());
@@ -293,7 +293,7 @@ class GroupFiltersTest {
   @Test
   void aFifoGroupAwaitsItsFirstConsumersBeforeItSkipsAnything() throws Exception {
     cluster.group.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "fifo",
             new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 17, false, KEEP_MILLIS)));
     producer.publish(
@@ -358,9 +358,9 @@ class GroupFiltersTest {
   @Test
   void understandsStoredSqlFilters() throws Exception {
     // Before there is a planner, which would not notice a change that it did not propose.
-    cluster.group.apply(new Command.SubscribeGroup("g", "t"));
+    cluster.group.apply(TestCommands.subscribeGroup("g", "t"));
     cluster.group.apply(
-        new Command.UpdateFilters(
+        TestCommands.updateFilters(
             "g",
             "t",
             List.of(new FilterText(FilterText.Kind.SQL, "TAGS = 'b' AND price > 9")),
@@ -390,8 +390,8 @@ class GroupFiltersTest {
     for (int i = 0; i < 64; i++) {
       texts.add(new FilterText(FilterText.Kind.TAG, "t" + i));
     }
-    cluster.group.apply(new Command.SubscribeGroup("g", "t"));
-    cluster.group.apply(new Command.UpdateFilters("g", "t", texts, List.of(), List.of()));
+    cluster.group.apply(TestCommands.subscribeGroup("g", "t"));
+    cluster.group.apply(TestCommands.updateFilters("g", "t", texts, List.of(), List.of()));
 
     var refused = open("one-more", "a").error();
 

@@ -9,11 +9,11 @@ import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AddBrokerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
@@ -112,7 +112,7 @@ class LiteConsumeTest {
     consume(consumer);
 
     cluster.group.apply(
-        new Command.SeekOffsets("g", TOPIC, List.of(new Command.QueueOffset(0, 1))));
+        TestCommands.seekOffsets("g", TOPIC, List.of(TestCommands.queueOffset(0, 1))));
 
     assertEquals(List.of(1L), consumer.delivery().getLiteOffsetsList());
   }
@@ -124,7 +124,7 @@ class LiteConsumeTest {
     long topicId = cluster.group.state().topic(TOPIC).orElseThrow().id();
 
     cluster.group.apply(
-        new Command.TrimQueues(List.of(new Command.Trim(topicId, 0, 2, new Command.ByPurge()))));
+        TestCommands.trimQueues(List.of(TestCommands.trim(topicId, 0, 2, TestCommands.byPurge()))));
 
     // Until the sweep has run, the consumer is also told what is missing.
     Delivery delivery =
@@ -147,7 +147,7 @@ class LiteConsumeTest {
 
     assertEquals(before + 1, cluster.group.applied());
     cluster.group.passTime(100_000);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
     assertEquals(100, list(listing().setClientId("c")).getNamesCount());
     assertEquals(0, list(listing().setClientId("silent")).getNamesCount());
   }
@@ -180,7 +180,7 @@ class LiteConsumeTest {
   @Test
   void aMemberOfADeletedGroupDoesNotGetTheMessagesOfOthers() {
     send(List.of("other"));
-    cluster.group.apply(new Command.DeleteConsumerGroup("g"));
+    cluster.group.apply(TestCommands.deleteConsumerGroup("g"));
 
     var returning =
         TestConsumer.start(cluster.asyncStreams(0), TestConsumer.consumer("c", "g", TOPIC));
@@ -215,7 +215,7 @@ class LiteConsumeTest {
   @Test
   void refusesWrongRequests() {
     cluster.group.apply(
-        new Command.CreateConsumerGroup("plain", ConsumerGroupSettings.of(ConsumptionKind.LEASE)));
+        TestCommands.createConsumerGroup("plain", ConsumerGroupSettings.of(ConsumptionKind.LEASE)));
 
     assertRefused(Code.ILLEGAL_LITE_NAME, () -> sync("c", Action.ADD, List.of("a b")));
     assertRefused(Code.INVALID_ARGUMENT, () -> sync("", Action.ADD, List.of("a")));

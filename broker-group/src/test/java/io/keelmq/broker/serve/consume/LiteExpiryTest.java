@@ -8,9 +8,9 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.api.testing.TestReader;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.testing.LiteScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.broker.state.topics.Deletions;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeResponse;
@@ -55,7 +55,7 @@ class LiteExpiryTest {
           .setTopic(TOPIC)
           .setWildcard(group.equals("wildcard"));
       cluster.admin(0).createConsumerGroup(request.build());
-      cluster.group.apply(new Command.SubscribeGroup(group, TOPIC));
+      cluster.group.apply(TestCommands.subscribeGroup(group, TOPIC));
     }
     commitAsReader(0);
     producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
@@ -112,7 +112,7 @@ class LiteExpiryTest {
 
   @Test
   void aNewGroupHasNotMissedThem() {
-    cluster.group.apply(new Command.CreateConsumerGroup("new", ConsumptionKind.LEASE));
+    cluster.group.apply(TestCommands.createConsumerGroup("new", ConsumptionKind.LEASE));
 
     assertEquals(List.of(0L, 3L, 5L, 6L), consume("new", 4));
     assertEquals(Map.of(), describe("new").getMissedMap());
@@ -120,7 +120,7 @@ class LiteExpiryTest {
 
   @Test
   void aReturnedMessageIsNotDeliveredAgainOnceItHasExpired() {
-    cluster.group.apply(new Command.CreateConsumerGroup("unbound", ConsumptionKind.LEASE));
+    cluster.group.apply(TestCommands.createConsumerGroup("unbound", ConsumptionKind.LEASE));
     send("brief", "kept");
     TestConsumer first = open("unbound");
     first.deliveries(6);
@@ -137,10 +137,10 @@ class LiteExpiryTest {
   @Test
   void aResetAndAPurgeKeepTheCauseOfWhatHadExpired() {
     cluster.group.apply(
-        new Command.SeekOffsets("wildcard", TOPIC, List.of(new Command.QueueOffset(0, 7))));
+        TestCommands.seekOffsets("wildcard", TOPIC, List.of(TestCommands.queueOffset(0, 7))));
     long topicId = cluster.group.state().topic(TOPIC).orElseThrow().id();
     cluster.group.apply(
-        new Command.TrimQueues(List.of(new Command.Trim(topicId, 0, 7, new Command.ByPurge()))));
+        TestCommands.trimQueues(List.of(TestCommands.trim(topicId, 0, 7, TestCommands.byPurge()))));
     pass(15_000);
 
     for (String group : List.of("selecting", "wildcard", "reader")) {
@@ -212,14 +212,15 @@ class LiteExpiryTest {
 
   private void commitAsReader(long offset) {
     cluster.group.apply(
-        new Command.CommitOffsets("reader", TOPIC, 0, List.of(new Command.QueueOffset(0, offset))));
+        TestCommands.commitOffsets(
+            "reader", TOPIC, 0, List.of(TestCommands.queueOffset(0, offset))));
   }
 
   private void pass(long millis) {
     cluster.group.passTime(millis);
     while (cluster.group.state().nextDueMillis().orElse(Long.MAX_VALUE)
         <= cluster.group.timeMillis()) {
-      cluster.group.apply(new Command.AdvanceTime());
+      cluster.group.apply(TestCommands.advanceTime());
     }
   }
 

@@ -11,10 +11,10 @@ import io.keelmq.broker.operate.inspect.TestInspections;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.v1.AddBrokerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
@@ -209,8 +209,8 @@ class MovedQueueTest {
     later.deliveries(2);
 
     cluster.group.apply(
-        new Command.SeekOffsets("billing", "t", List.of(new Command.QueueOffset(0, 0))));
-    second.apply(new Command.SeekOffsets("billing", "t", List.of(new Command.QueueOffset(1, 0))));
+        TestCommands.seekOffsets("billing", "t", List.of(TestCommands.queueOffset(0, 0))));
+    second.apply(TestCommands.seekOffsets("billing", "t", List.of(TestCommands.queueOffset(1, 0))));
 
     assertEquals(List.of("f"), bodies(nextDelivery(later)));
     earlier.ack(nextDelivery(earlier));
@@ -237,7 +237,7 @@ class MovedQueueTest {
   @Test
   void anUndeliveredMessageStopsOnlyItsMessageGroup() throws Exception {
     createFifoGroup();
-    cluster.group.apply(new Command.SubscribeGroup("billing", "t"));
+    cluster.group.apply(TestCommands.subscribeGroup("billing", "t"));
     send("stuck", "s1");
     moveToSecondGroup();
     send("stuck", "s2");
@@ -312,8 +312,8 @@ class MovedQueueTest {
     later.deliveries(2);
 
     cluster.group.apply(
-        new Command.SeekOffsets("billing", "t", List.of(new Command.QueueOffset(0, 0))));
-    second.apply(new Command.SeekOffsets("billing", "t", List.of(new Command.QueueOffset(1, 0))));
+        TestCommands.seekOffsets("billing", "t", List.of(TestCommands.queueOffset(0, 0))));
+    second.apply(TestCommands.seekOffsets("billing", "t", List.of(TestCommands.queueOffset(1, 0))));
 
     assertEquals(List.of("f1"), bodies(nextDelivery(later)));
     earlier.ack(nextDelivery(earlier));
@@ -339,7 +339,7 @@ class MovedQueueTest {
 
   private void createFifoGroup() {
     cluster.group.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "billing", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 17, false)));
   }
 

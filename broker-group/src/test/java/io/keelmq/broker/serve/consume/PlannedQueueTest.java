@@ -9,7 +9,6 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -17,8 +16,10 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.OpenConsumer;
+import io.keelmq.v1.log.SettleLeases;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
@@ -39,9 +40,9 @@ class PlannedQueueTest {
   private void prepare(boolean fifo) {
     script.topic("t", 1, RETENTION_MILLIS);
     script.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, fifo, 17, false)));
-    script.apply(new Command.SubscribeGroup("g", "t"));
+    script.apply(TestCommands.subscribeGroup("g", "t"));
   }
 
   /** Stores messages in one run, at the start of its entry. */
@@ -54,7 +55,7 @@ class PlannedQueueTest {
       all = all.concat(records);
     }
     script.apply(
-        StateScript.batch("p", ++sent, new Command.Run("t", 0, count, 0, all.size(), List.of())));
+        StateScript.batch("p", ++sent, TestCommands.run("t", 0, count, 0, all.size(), List.of())));
     entries.put(script.view.applied().index(), all.asReadOnlyByteBuffer());
   }
 
@@ -101,7 +102,7 @@ class PlannedQueueTest {
     return StateScript.expect(
         Reply.Leased.class,
         script.apply(
-            new Command.GrantLeases(
+            TestCommands.grantLeases(
                 "g", "t", 0, plan.generation(), "c", "", 30_000, plan.grants())));
   }
 
@@ -115,7 +116,7 @@ class PlannedQueueTest {
           private void trim(Table table) {
             if (table == Table.RUNS && !trimmed) {
               trimmed = true;
-              script.at(3 * RETENTION_MILLIS).apply(new Command.AdvanceTime());
+              script.at(3 * RETENTION_MILLIS).apply(TestCommands.advanceTime());
             }
           }
 
@@ -147,14 +148,13 @@ class PlannedQueueTest {
     Reply.Lease lease = grant(first).leases().get(0);
     assertEquals(0, queue.ended(first, 3, true));
     script.apply(
-        new Command.SettleLeases(
+        TestCommands.settleLeases(
             "g",
             "t",
             0,
             0,
             List.of(
-                new Command.Settlement(
-                    Command.SettlementKind.NACK, lease.id(), OffsetSet.EMPTY, 0))));
+                TestCommands.settlement(SettleLeases.Kind.NACK, lease.id(), OffsetSet.EMPTY, 0))));
     queue.searchReady(0);
 
     Optional<GrantPlan> nothing = plan(planning(trimmedMeanwhile(), false), tags);

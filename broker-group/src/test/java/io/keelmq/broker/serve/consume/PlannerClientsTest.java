@@ -7,11 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.OpenConsumer;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -40,15 +41,15 @@ class PlannerClientsTest {
     producer.opened();
     producer.publish(1, ApiCluster.run("t", 0, "a", "b"));
     producer.receipt();
-    cluster.group.apply(new Command.SubscribeGroup("g", "t"));
+    cluster.group.apply(TestCommands.subscribeGroup("g", "t"));
     long group = cluster.group.state().consumerGroup("g").orElseThrow().id();
     long topic = cluster.group.state().topic("t").orElseThrow().id();
     int generation = cluster.group.state().cursor(group, topic, 0).orElseThrow().generation();
-    var both = new Command.Candidates(0, BOTH);
+    var both = Commands.candidates(0, BOTH);
     var leased =
         (Reply.Leased)
             cluster.group.apply(
-                new Command.GrantLeases(
+                TestCommands.grantLeases(
                     "g",
                     "t",
                     0,
@@ -56,7 +57,7 @@ class PlannerClientsTest {
                     "c",
                     "",
                     30_000,
-                    List.of(new Command.FromCursor(0, 2, List.of(both), List.of()))));
+                    List.of(TestCommands.fromCursor(0, 2, List.of(both), List.of()))));
     lease = new LeaseKey(0, generation, leased.leases().get(0).id());
     ServerContext context = cluster.context(0);
     var settles = new SettleBatches(context, "g", "t", OptionalLong.empty(), Runnable::run);
@@ -161,11 +162,12 @@ class PlannerClientsTest {
 
   private void acknowledgeFirstMessage() {
     cluster.group.apply(
-        new Command.SettleLeases(
+        TestCommands.settleLeases(
             "g",
             "t",
             0,
             lease.generation(),
-            List.of(new Command.Settlement(SettlementKind.ACK, lease.id(), OffsetSet.of(0), 0))));
+            List.of(
+                TestCommands.settlement(SettleLeases.Kind.ACK, lease.id(), OffsetSet.of(0), 0))));
   }
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.SendRequest;
 import java.util.List;
 import java.util.OptionalLong;
@@ -24,7 +24,7 @@ class OffsetCallsTest {
       var calls = new OffsetCalls(cluster.context(0).groups());
       assertTrue(cluster.await(calls.position("g", "t", 0)).firstStoreMillis().isPresent());
 
-      cluster.await(calls.commit("g", "t", List.of(new Command.Commit(0, 1, 0))));
+      cluster.await(calls.commit("g", "t", List.of(TestCommands.commit(0, 1, 0))));
 
       assertTrue(cluster.await(calls.position("g", "t", 0)).firstStoreMillis().isEmpty());
     }

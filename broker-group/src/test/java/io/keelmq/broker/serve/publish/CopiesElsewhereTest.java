@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.keelmq.broker.serve.catalogue.TwoGroups;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.BatchSendsGrpc;
@@ -101,7 +101,7 @@ class CopiesElsewhereTest {
     groups.first.pauseReadPoints(true);
     var inBoth = new Spread(0, List.of("g0", "g1"), List.of(0, 1), List.of(0, 1), 0);
     groups.first.apply(
-        new Command.PlaceTopic("new", TopicType.NORMAL, 0, 0, inBoth, OptionalLong.of(0)));
+        TestCommands.placeTopic("new", TopicType.NORMAL, 0, 0, inBoth, OptionalLong.of(0)));
     int id =
         IntStream.range(0, MESSAGES)
             .filter(each -> TopicLayout.headFor("m" + each, 2) == 1)

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.ChecksGrpc;
 import io.keelmq.v1.Code;
@@ -93,7 +93,7 @@ class HeardChecksTest {
     long before = cluster.group.state().applied().index();
 
     checks(0).reportHeard(report(1));
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
 
     assertEquals(before + 1, cluster.group.state().applied().index());
   }
@@ -127,7 +127,7 @@ class HeardChecksTest {
 
   private void advance(long millis) {
     cluster.group.passTime(millis);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
   }
 
   private void awaitHeard(int heard) {

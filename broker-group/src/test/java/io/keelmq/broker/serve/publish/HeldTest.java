@@ -11,9 +11,9 @@ import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.api.testing.TestReader;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.BatchReceipt;
 import io.keelmq.v1.Code;
@@ -337,7 +337,7 @@ class HeldTest {
 
   private void advance(long millis) {
     cluster.group.passTime(millis);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
   }
 
   private List<HeldMessage> list(String topic, int max, String after) {

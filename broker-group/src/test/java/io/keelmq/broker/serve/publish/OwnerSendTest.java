@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.AddBrokerGroupRequest;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
@@ -30,7 +30,7 @@ class OwnerSendTest {
       cluster.group.pauseReadPoints(true);
       var inSecond = new Spread(0, List.of("g1"), List.of(0), List.of(0), -1);
       cluster.group.apply(
-          new Command.PlaceTopic("t", TopicType.NORMAL, 0, 0, inSecond, OptionalLong.of(0)));
+          TestCommands.placeTopic("t", TopicType.NORMAL, 0, 0, inSecond, OptionalLong.of(0)));
       long before = second.applied();
       var message = Message.newBuilder().setMessageId("m").setBody(ByteString.copyFromUtf8("x"));
       var request =

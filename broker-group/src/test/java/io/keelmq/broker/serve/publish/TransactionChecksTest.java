@@ -6,12 +6,14 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.simulation.world.World;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.TransactionCheck;
+import io.keelmq.v1.log.HeardCheck;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +31,7 @@ class TransactionChecksTest {
   private final ScriptedGroup group = new ScriptedGroup(World.steady(1), 3);
   private final ApiStats stats = new ApiStats();
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
-  private final List<Command.HeardCheck> heard = new ArrayList<>();
+  private final List<HeardCheck> heard = new ArrayList<>();
   private final TreeMap<Long, Runnable> later = new TreeMap<>();
   private final TransactionChecks checks = checks(0);
   private long topicId;
@@ -48,7 +50,7 @@ class TransactionChecksTest {
   @BeforeEach
   void makeTopic() {
     group.elect(0);
-    group.apply(new Command.CreateTopic("deals", TopicType.TRANSACTION, 1, 0));
+    group.apply(TestCommands.createTopic("deals", TopicType.TRANSACTION, 1, 0));
     topicId = group.state().topic("deals").orElseThrow().id();
   }
 
@@ -89,7 +91,7 @@ class TransactionChecksTest {
     runTasks();
     assertEquals(2, producer.asked.size());
 
-    group.apply(new Command.EndTransaction("deals", half, true));
+    group.apply(TestCommands.endTransaction("deals", half, true));
     later.lastEntry().getValue().run();
     runTasks();
     assertEquals(2, producer.asked.size());
@@ -120,7 +122,7 @@ class TransactionChecksTest {
     checks.add(DEALS, producer);
     HeldId decided = half(1);
     var ofDecided = due(decided);
-    group.apply(new Command.EndTransaction("deals", decided, true));
+    group.apply(TestCommands.endTransaction("deals", decided, true));
     HeldId again = half(2);
     var first = due(again);
     var second = due(again);
@@ -145,7 +147,7 @@ class TransactionChecksTest {
     report(due(half));
 
     assertEquals(2, producer.asked.size());
-    assertEquals(List.of(new Command.HeardCheck(topicId, half, 2)), heard);
+    assertEquals(List.of(TestCommands.heardCheck(topicId, half, 2)), heard);
     assertEquals(1, stats.checksAsked.sum());
     assertEquals(1, stats.checksDropped.sum());
   }
@@ -192,16 +194,15 @@ class TransactionChecksTest {
               }
             });
     group.passTime(Limits.CHECK_INTERVAL_MILLIS);
-    group.apply(new Command.AdvanceTime());
+    group.apply(TestCommands.advanceTime());
     return Objects.requireNonNull(reported.getNow(null), "no check is due");
   }
 
   private HeldId half(long sequence) {
     var records = ApiCluster.run("deals", 0, "m" + sequence).getRecords();
-    var run =
-        new Command.Run("deals", 0, 1, 0, records.size(), List.of(), Command.Placing.onCommit(0));
+    var run = TestCommands.run("deals", 0, 1, 0, records.size(), List.of(), Placing.onCommit(0));
     group.apply(
-        new Command.SendMessages(new Command.ProducerSequence("p", 0, sequence), List.of(run)),
+        TestCommands.sendMessages(TestCommands.producerSequence("p", 0, sequence), List.of(run)),
         records.asReadOnlyByteBuffer());
     var held = group.state().held(topicId, Optional.empty(), 1_000);
     return held.get(held.size() - 1).id();

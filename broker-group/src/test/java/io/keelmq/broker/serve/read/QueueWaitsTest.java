@@ -3,9 +3,8 @@ package io.keelmq.broker.serve.read;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.QueueOffset;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.AwaitChangeRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +22,7 @@ class QueueWaitsTest {
       cluster.context(0).replica().onApplied(waits::applied);
       cluster.group.raised();
       cluster.createTopic("t", 1);
-      cluster.group.apply(new Command.SetOffsets("a", "t", List.of()));
+      cluster.group.apply(TestCommands.setOffsets("a", "t", List.of()));
       await(waits, "a", "t");
       await(waits, "b", "t");
       await(waits, "a", "new");
@@ -31,11 +30,12 @@ class QueueWaitsTest {
 
       cluster.createTopic("other", 1);
       assertWoken();
-      cluster.group.apply(new Command.SeekOffsets("a", "t", List.of(new QueueOffset(0, 0))));
+      cluster.group.apply(
+          TestCommands.seekOffsets("a", "t", List.of(TestCommands.queueOffset(0, 0))));
       assertWoken("a/t");
       cluster.createTopic("new", 1);
       assertWoken("a/new");
-      cluster.group.apply(new Command.DeleteTopic("t"));
+      cluster.group.apply(TestCommands.deleteTopic("t"));
       assertWoken("b/t");
       waits.applied(List.of(new Effect.StateReplaced()));
       assertWoken("a/never");

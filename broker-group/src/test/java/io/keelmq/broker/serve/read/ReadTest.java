@@ -9,18 +9,19 @@ import io.keelmq.broker.serve.api.testing.ServingCluster;
 import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.api.testing.TestReader;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.DescribeConsumerGroupRequest;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.Run;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
@@ -143,7 +144,7 @@ class ReadTest {
   void followsQueuesThatAreAddedAndEndsWithItsTopic() throws Exception {
     var reader = open(0, ReadRequest.newBuilder().setTopic("t").setFollow(true));
     assertEquals(List.of(), reader.bodies());
-    cluster.group.apply(new Command.AlterTopic("t", OptionalInt.of(3), OptionalLong.empty()));
+    cluster.group.apply(TestCommands.alterTopic("t", OptionalInt.of(3), OptionalLong.empty()));
     publish(run("t", 2, "new"));
 
     List<String> bodies = reader.bodies();
@@ -151,7 +152,7 @@ class ReadTest {
       bodies = reader.bodies();
     }
     assertEquals(List.of("new"), bodies);
-    cluster.group.apply(new Command.DeleteTopic("t"));
+    cluster.group.apply(TestCommands.deleteTopic("t"));
 
     TestReader.Event event = reader.next();
     while (event.response() != null) {
@@ -173,7 +174,7 @@ class ReadTest {
 
   @Test
   void reportsWhatRetentionTook() throws Exception {
-    cluster.group.apply(new Command.CreateTopic("r", TopicType.NORMAL, 1, 1_000));
+    cluster.group.apply(TestCommands.createTopic("r", TopicType.NORMAL, 1, 1_000));
     publish(run("r", 0, "old"));
     cluster.group.passTime(60_000);
     publish(run("r", 0, "new"));
@@ -181,7 +182,7 @@ class ReadTest {
         () -> {
           cluster.group.passTime(60_000);
           publish(run("r", 0, "newer"));
-          cluster.group.apply(new Command.AdvanceTime());
+          cluster.group.apply(TestCommands.advanceTime());
           return cluster.group.state().bounds(2, 0).firstOffset() > 0;
         });
     long first = cluster.group.state().bounds(2, 0).firstOffset();
@@ -300,11 +301,11 @@ class ReadTest {
   @Test
   void readsDeadLettersFromTheMiddleOfTheRunTheyWereStoredWith() throws Exception {
     publish(run("t", 0, "a", "b", "c", "d", "e"));
-    cluster.group.apply(new Command.SubscribeGroup("g", "t"));
+    cluster.group.apply(TestCommands.subscribeGroup("g", "t"));
     var leased =
         (Reply.Leased)
             cluster.group.apply(
-                new Command.GrantLeases(
+                TestCommands.grantLeases(
                     "g",
                     "t",
                     0,
@@ -313,15 +314,15 @@ class ReadTest {
                     "",
                     30_000,
                     List.of(
-                        new Command.FromCursor(
-                            0, 5, List.of(new Command.Candidates(0, OffsetSet.range(0, 5)))))));
+                        TestCommands.fromCursor(
+                            0, 5, List.of(Commands.candidates(0, OffsetSet.range(0, 5)))))));
     LeaseId lease = leased.leases().get(0).id();
-    var settlements = new ArrayList<Command.Settlement>();
+    var settlements = new ArrayList<SettleLeases.Settlement>();
     for (OffsetSet dead :
         List.of(OffsetSet.of(3), OffsetSet.of(1, 2), OffsetSet.of(0), OffsetSet.of(4))) {
-      settlements.add(new Command.Settlement(SettlementKind.DEAD_LETTER, lease, dead, 0));
+      settlements.add(TestCommands.settlement(SettleLeases.Kind.DEAD_LETTER, lease, dead, 0));
     }
-    cluster.group.apply(new Command.SettleLeases("g", "t", 0, 0, settlements));
+    cluster.group.apply(TestCommands.settleLeases("g", "t", 0, 0, settlements));
 
     var all = open(1, ReadRequest.newBuilder().setTopic("%DLQ%g"));
     assertTrue(all.response().hasOpened());

@@ -11,7 +11,7 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestConsumer;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.api.testing.TestReader;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.ReadRequest;
@@ -58,7 +58,7 @@ class RelocatedReadsTest {
   private void relocate() {
     long topic = cluster.group.state().topic("t").orElseThrow().id();
     var old = cluster.group.state().runs(topic, 0, 0, 1).get(0);
-    cluster.group.relocate(old, List.of(new Command.RunKey(topic, 0, 0)), List.of());
+    cluster.group.relocate(old, List.of(TestCommands.runKey(topic, 0, 0)), List.of());
   }
 
   @Test

@@ -13,7 +13,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.keelmq.broker.serve.api.testing.SocketCluster;
 import io.keelmq.broker.serve.consume.PolledLeases;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.Negotiators;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
 import java.util.List;
@@ -71,7 +71,7 @@ class CancelledPollTest {
 
     cluster.runUntil(() -> cluster.stats(0).disownedLeases.sum() > 0);
     cluster.group.passTime(PolledLeases.DOUBTFUL_MILLIS + 1);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
     assertEquals(List.of("dropped"), sdk.receive(renewed()).ids());
   }
 

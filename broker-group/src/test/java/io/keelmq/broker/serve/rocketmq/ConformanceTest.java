@@ -7,8 +7,8 @@ import com.google.protobuf.Duration;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.rocketmq.wire.HeldHandle;
 import io.keelmq.broker.serve.rpc.HeldName;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.v2.ClientType;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;
@@ -83,7 +83,7 @@ class ConformanceTest {
 
   private void passTime(long millis) {
     cluster.group.passTime(millis);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
   }
 
   private static String text(int bytes) {

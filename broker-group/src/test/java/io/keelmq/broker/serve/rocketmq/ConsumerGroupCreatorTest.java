@@ -14,9 +14,9 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.Subscription;
 import io.keelmq.rocketmq.v2.SubscriptionEntry;
@@ -69,7 +69,7 @@ class ConsumerGroupCreatorTest {
     try (var cluster = new ApiCluster(3, 1)) {
       cluster.group.raised();
       cluster.createTopic("orders", TopicType.FIFO, 1);
-      cluster.group.apply(new Command.CreateConsumerGroup("billing", kind));
+      cluster.group.apply(TestCommands.createConsumerGroup("billing", kind));
       ConsumerGroupCreator creator = withDefaults(cluster.context(0));
 
       assertEquals(fifo, announcesFifo(cluster, creator, "orders"));

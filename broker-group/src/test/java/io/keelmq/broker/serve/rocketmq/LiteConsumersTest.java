@@ -8,9 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
-import io.keelmq.broker.state.model.LiteStart;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.v2.ChangeInvisibleDurationRequest;
 import io.keelmq.rocketmq.v2.ClientType;
@@ -28,6 +27,7 @@ import io.keelmq.v1.CreateConsumerGroupRequest;
 import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.DeleteConsumerGroupRequest;
 import io.keelmq.v1.LiteBinding;
+import io.keelmq.v1.LiteStart;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.time.Duration;
@@ -182,8 +182,14 @@ class LiteConsumersTest {
 
     for (String client : List.of("two", "one")) {
       cluster.group.apply(
-          new Command.SubscribeNames(
-              GROUP, TOPIC, client, List.of("a"), List.of(), false, LiteStart.CONTINUE));
+          TestCommands.subscribeNames(
+              GROUP,
+              TOPIC,
+              client,
+              List.of("a"),
+              List.of(),
+              false,
+              LiteStart.getDefaultInstance()));
       cluster.advance(Duration.ofMillis(100));
     }
     cluster.group.pauseReadPoints(false);
@@ -286,10 +292,10 @@ class LiteConsumersTest {
     subscribe(one, "a");
     send("a0", "b0");
     deleteGroup();
-    cluster.group.apply(new Command.CreateConsumerGroup(GROUP, ConsumptionKind.LEASE));
+    cluster.group.apply(TestCommands.createConsumerGroup(GROUP, ConsumptionKind.LEASE));
     if (isReset) {
       cluster.group.apply(
-          new Command.SeekOffsets(GROUP, TOPIC, List.of(new Command.QueueOffset(0, 0))));
+          TestCommands.seekOffsets(GROUP, TOPIC, List.of(TestCommands.queueOffset(0, 0))));
     }
 
     TestSdk.Received got = one.receive(poll());
@@ -378,7 +384,7 @@ class LiteConsumersTest {
   /** The first client keeps its subscription meanwhile. */
   private void passSeconds(int seconds) {
     cluster.group.passTime(seconds * 1_000L);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
     assertEquals(Code.OK, sync(one, request(COMPLETE_ADD, "a")));
   }
 

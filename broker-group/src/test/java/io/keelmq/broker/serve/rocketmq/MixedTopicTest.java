@@ -3,8 +3,8 @@ package io.keelmq.broker.serve.rocketmq;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;
 import io.keelmq.rocketmq.v2.MessageType;
@@ -86,7 +86,7 @@ class MixedTopicTest {
             .getStatus()
             .getCode());
     cluster.group.passTime(61_000);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
     receive(6, received, fifoQueues);
     assertEquals(MessageType.DELAY, received.get("delay"));
     assertEquals(MessageType.NORMAL, received.get("half"));

@@ -8,7 +8,7 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.Code;
 import java.lang.reflect.Proxy;
@@ -61,9 +61,9 @@ class NamespaceFallbacksTest {
   void asksAgainAfterASecond() {
     assertEquals(Optional.empty(), bind(NS));
     assertTrue(fallbacks.isAllowed(NS, "orders"));
-    cluster.group.apply(new Command.BindNamespace("orders", "ns", false));
+    cluster.group.apply(TestCommands.bindNamespace("orders", "ns", false));
     cluster.createTopic("ns%orders", 1);
-    cluster.group.apply(new Command.DeleteTopic("ns%orders"));
+    cluster.group.apply(TestCommands.deleteTopic("ns%orders"));
 
     cluster.advance(Duration.ofSeconds(1));
 

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;
 import io.keelmq.rocketmq.v2.ForwardMessageToDeadLetterQueueRequest;
@@ -125,7 +125,7 @@ class NamespaceTest {
     cluster.group.raised();
     cluster.createTopic("orders", 1);
     cluster.createTopic("ns%orders", 1);
-    cluster.group.apply(new Command.DeleteTopic("ns%orders"));
+    cluster.group.apply(TestCommands.deleteTopic("ns%orders"));
 
     Status refusal = sdk.send("ns/orders", "m1").getStatus();
 
@@ -143,7 +143,8 @@ class NamespaceTest {
   }
 
   private void assertOwnTopicIsRefused() {
-    Reply reply = cluster.group.apply(new Command.CreateTopic("ns%orders", TopicType.NORMAL, 1, 0));
+    Reply reply =
+        cluster.group.apply(TestCommands.createTopic("ns%orders", TopicType.NORMAL, 1, 0));
     assertEquals(Rejection.NAMESPACE_BOUND, assertInstanceOf(Reply.Rejected.class, reply).reason());
   }
 
@@ -273,7 +274,7 @@ class NamespaceTest {
   void anAssignmentFollowsTheSettingsOfTheGroup() {
     cluster.createTopic("orders", 3);
     cluster.group.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "billing", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 5, false)));
 
     var assigned =

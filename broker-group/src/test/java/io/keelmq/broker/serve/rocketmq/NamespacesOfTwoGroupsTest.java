@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.catalogue.TwoGroups;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.v2.Code;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -58,7 +58,7 @@ class NamespacesOfTwoGroupsTest {
     assertEquals(Code.OK, send("ns"));
     assertFalse(isBound());
 
-    groups.first.apply(new Command.RaiseLevel(BINDINGS, "test"));
+    groups.first.apply(TestCommands.raiseLevel(BINDINGS, "test"));
 
     assertEquals(Code.OK, send("ns"));
     assertTrue(isBound());
@@ -78,7 +78,7 @@ class NamespacesOfTwoGroupsTest {
     start(BINDINGS, false);
     groups.cluster.createTopic("ns%orders", 1);
 
-    groups.first.apply(new Command.DeleteTopic("ns%orders"));
+    groups.first.apply(TestCommands.deleteTopic("ns%orders"));
 
     assertEquals(Code.TOPIC_NOT_FOUND, send("ns"));
   }

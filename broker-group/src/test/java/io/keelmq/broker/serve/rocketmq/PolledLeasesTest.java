@@ -8,10 +8,10 @@ import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.consume.PolledLeases;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.FilterExpression;
 import io.keelmq.rocketmq.v2.FilterType;
@@ -76,7 +76,7 @@ class PolledLeasesTest {
 
   private void passTime(long millis) {
     cluster.group.passTime(millis);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
   }
 
   private void skip(long millis) {
@@ -322,7 +322,7 @@ class PolledLeasesTest {
   void keepsFiltersWhileAClientOnlyProcessesAMessage() {
     cluster.group.raised();
     cluster.group.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 17, false, 60_000)));
     asForwardedTo(0).receive(tagged("b").setLongPollingTimeout(Times.duration(0)));
     sdk(0).send(TestSdk.message("t", "m1", system -> system.setTag("a")));

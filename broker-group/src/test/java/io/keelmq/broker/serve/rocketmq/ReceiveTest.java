@@ -11,10 +11,10 @@ import io.grpc.Context.CancellableContext;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.DigestType;
 import io.keelmq.rocketmq.v2.Encoding;
@@ -75,7 +75,7 @@ class ReceiveTest {
 
   private void passTime(long millis) {
     cluster.group.passTime(millis);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
   }
 
   @Test
@@ -360,7 +360,7 @@ class ReceiveTest {
   @Test
   void makesADeadLetterOfTheLastDelivery() {
     cluster.group.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 2, false)));
     sdk(0).send("t", "m1");
     for (int attempt = 1; attempt <= 2; attempt++) {

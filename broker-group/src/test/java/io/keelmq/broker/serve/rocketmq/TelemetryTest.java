@@ -9,10 +9,10 @@ import com.google.protobuf.Duration;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.v2.ClientType;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;
@@ -139,7 +139,7 @@ class TelemetryTest {
   @Test
   void notifiesAConsumerHowItsGroupIs() throws Exception {
     cluster.group.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "ordered", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 5, false)));
     var stream = new Stream(sdk(2));
 
@@ -167,7 +167,7 @@ class TelemetryTest {
   @Test
   void knowsAGroupThatWasMadeAMomentAgo() throws Exception {
     cluster.group.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "known", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, false)));
     var stream = new Stream(sdk(2));
     cluster.group.pauseReadPoints(true);
@@ -176,7 +176,7 @@ class TelemetryTest {
     cluster.runUntil(() -> cluster.group.waitingReadPoints() == 1);
 
     cluster.group.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "ordered", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 5, false)));
     cluster.group.pauseReadPoints(false);
 
@@ -247,9 +247,10 @@ class TelemetryTest {
   @Test
   void endsTheStartOfAConsumerWhoseGroupIsOfTheOtherKind() throws Exception {
     cluster.createTopic("orders", 1);
-    cluster.group.apply(new Command.CreateConsumerGroup("billing", ConsumptionKind.OFFSET));
+    cluster.group.apply(TestCommands.createConsumerGroup("billing", ConsumptionKind.OFFSET));
     cluster.group.apply(
-        new Command.CommitOffsets("billing", "orders", 0, List.of(new Command.QueueOffset(0, 0L))));
+        TestCommands.commitOffsets(
+            "billing", "orders", 0, List.of(TestCommands.queueOffset(0, 0L))));
     var stream = new Stream(sdk(1));
 
     stream.say(consumer("billing"));
@@ -311,7 +312,7 @@ class TelemetryTest {
                 "ns/tx", "m1", system -> system.setMessageType(MessageType.TRANSACTION)));
 
     cluster.group.passTime(7_000);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
 
     Message asked = own.next().getRecoverOrphanedTransactionCommand().getMessage();
     assertEquals("m1", asked.getSystemProperties().getMessageId());
@@ -324,7 +325,7 @@ class TelemetryTest {
     stream.say(producer("later"));
     stream.next();
     var second = cluster.host("g1", 1, 2);
-    second.apply(new Command.CreateTopic("later", TopicType.TRANSACTION, 1, 0));
+    second.apply(TestCommands.createTopic("later", TopicType.TRANSACTION, 1, 0));
     cluster.runUntil(() -> cluster.server(1).groups().topic("later").isPresent());
     sdk(1)
         .send(
@@ -332,7 +333,7 @@ class TelemetryTest {
                 "later", "m1", system -> system.setMessageType(MessageType.TRANSACTION)));
 
     second.passTime(7_000);
-    second.apply(new Command.AdvanceTime());
+    second.apply(TestCommands.advanceTime());
 
     Message asked = stream.next().getRecoverOrphanedTransactionCommand().getMessage();
     assertEquals("m1", asked.getSystemProperties().getMessageId());
@@ -419,7 +420,7 @@ class TelemetryTest {
                   "tx", "m" + i, system -> system.setMessageType(MessageType.TRANSACTION)));
     }
     cluster.group.passTime(7_000);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
   }
 
   @Test
@@ -436,7 +437,7 @@ class TelemetryTest {
     assertFalse(sent.getTransactionId().isEmpty());
 
     cluster.group.passTime(7_000);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
 
     RecoverOrphanedTransactionCommand check = stream.next().getRecoverOrphanedTransactionCommand();
     assertEquals(sent.getTransactionId(), check.getTransactionId());
@@ -521,7 +522,7 @@ class TelemetryTest {
         .send(
             TestSdk.message("delay", "m1", system -> system.setDeliveryTimestamp(TestSdk.at(due))));
     cluster.group.passTime(61_000);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
 
     TestSdk.Received received = sdk(0).receive(TestSdk.receive("g", "delay"));
 

@@ -8,8 +8,8 @@ import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.keelmq.broker.serve.api.testing.ServingCluster;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.v2.AckMessageEntry;
 import io.keelmq.rocketmq.v2.AckMessageRequest;
@@ -26,6 +26,7 @@ import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.SendMessageRequest;
 import io.keelmq.rocketmq.v2.SendMessageResponse;
 import io.keelmq.rocketmq.v2.SystemProperties;
+import io.keelmq.v1.log.RecordMembers;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -51,16 +52,16 @@ final class TestSdk {
 
   /** Records the replicas' addresses in the state machine, as {@code cluster init} does. */
   static void recordMembers(ServingCluster cluster, int nodes) {
-    var founders = new ArrayList<Command.Founder>();
+    var founders = new ArrayList<RecordMembers.Founder>();
     for (int node = 0; node < nodes; node++) {
       founders.add(
-          new Command.Founder(
+          TestCommands.founder(
               "n" + node,
               "127.0.0.1:" + (1 + node),
               "127.0.0.1:" + cluster.port(node),
               Limits.LEAST_INCARNATION + node));
     }
-    cluster.group.apply(new Command.RecordMembers(founders));
+    cluster.group.apply(TestCommands.recordMembers(founders));
   }
 
   TestSdk put(String name, String value) {

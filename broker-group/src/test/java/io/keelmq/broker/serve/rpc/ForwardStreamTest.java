@@ -9,8 +9,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.v2.AckMessageRequest;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.server.Timing;
@@ -43,7 +43,7 @@ class ForwardStreamTest {
   void openTheStream() throws IOException {
     cluster = new ApiCluster(1, 3);
 
-    cluster.group.raised().apply(new Command.CreateTopic("t", TopicType.NORMAL, 1, 0));
+    cluster.group.raised().apply(TestCommands.createTopic("t", TopicType.NORMAL, 1, 0));
     assertEquals(0, offset(awaitStream("first")));
   }
 

@@ -3,12 +3,15 @@ package io.keelmq.broker.simulation.clocks;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.simulation.clocks.ClockedGroup.Machine;
 import io.keelmq.broker.simulation.world.World;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -66,7 +69,7 @@ final class ClockPlay {
       correctClocks();
       send(true);
       if (world.chance(0.2)) {
-        propose(new Command.ConfirmTime(), reply -> promise.confirmed());
+        propose(TestCommands.confirmTime(), reply -> promise.confirmed());
       }
       pass(Duration.ofSeconds(10));
       pass(world.pick(List.of(Duration.ofMinutes(2), Duration.ofHours(2), Duration.ofHours(26))));
@@ -86,11 +89,11 @@ final class ClockPlay {
     group.machines.forEach(Machine::start);
     group.elect();
     for (int level = LevelRange.FIRST + 1; level <= LevelRange.NEWEST; level++) {
-      propose(new Command.RaiseLevel(level, "simulated"), reply -> {});
+      propose(TestCommands.raiseLevel(level, "simulated"), reply -> {});
     }
     propose(
-        new Command.CreateTopic("kept", TopicType.NORMAL, 1, RETENTION.toMillis()), reply -> {});
-    propose(new Command.CreateTopic("timers", TopicType.DELAY, 1, 0), reply -> {});
+        TestCommands.createTopic("kept", TopicType.NORMAL, 1, RETENTION.toMillis()), reply -> {});
+    propose(TestCommands.createTopic("timers", TopicType.DELAY, 1, 0), reply -> {});
     pass(Duration.ofSeconds(10));
     send(true);
     // A running leader's wrong clock must not pull log time along.
@@ -165,7 +168,7 @@ final class ClockPlay {
 
   private void sendDelayed(long deliverAtMillis, long dueMillis) {
     propose(
-        batch(StateScript.held("timers", 0, 100, Command.Placing.at(deliverAtMillis))),
+        batch(StateScript.held("timers", 0, 100, Placing.at(deliverAtMillis))),
         reply -> {
           Optional<HeldId> id =
               StateScript.expect(Reply.Stored.class, reply).held().stream()
@@ -176,11 +179,11 @@ final class ClockPlay {
         });
   }
 
-  private Command batch(Command.Run run) {
-    return StateScript.batch("p" + ++sends, 1, run);
+  private LogCommand batch(Run run) {
+    return StateScript.batch("p" + ++sends, 1, run).command();
   }
 
-  private void propose(Command command, Consumer<Reply> applied) {
+  private void propose(LogCommand command, Consumer<Reply> applied) {
     group.propose(
         command,
         outcome -> {

@@ -9,10 +9,11 @@ import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.testing.MapTables;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -39,7 +40,7 @@ final class ClockedGroup {
     NO_CONFIRMATION
   }
 
-  private record Proposed(Command command, Consumer<ProposalOutcome> done) {}
+  private record Proposed(LogCommand command, Consumer<ProposalOutcome> done) {}
 
   final List<Machine> machines = new ArrayList<>();
   private final MapTables tables = new MapTables();
@@ -95,7 +96,7 @@ final class ClockedGroup {
     BrokerState.beginNewCluster(tables);
   }
 
-  void propose(Command command, Consumer<ProposalOutcome> done) {
+  void propose(LogCommand command, Consumer<ProposalOutcome> done) {
     proposals.add(new Proposed(command, done));
   }
 
@@ -113,18 +114,18 @@ final class ClockedGroup {
       Proposed next = proposals.remove();
       Outcome outcome = commit(leading, next.command());
       next.done().accept(new ProposalOutcome.Applied(index, outcome.reply()));
-      if (fault == Fault.NO_CONFIRMATION && next.command() instanceof Command.FollowClocks) {
-        commit(leading, new Command.ConfirmTime());
+      if (fault == Fault.NO_CONFIRMATION && next.command().hasFollowClocks()) {
+        commit(leading, TestCommands.confirmTime());
       }
     }
   }
 
-  private Outcome commit(Machine leading, Command command) {
+  private Outcome commit(Machine leading, LogCommand command) {
     var entry = new LogEntryInfo(++index, 1, leading.clock.stamp());
-    if (command instanceof Command.FollowClocks || command instanceof Command.ConfirmTime) {
+    if (command.hasFollowClocks() || command.hasConfirmTime()) {
       world.note(leading.node + " commits at " + entry.timeMillis(), command);
     }
-    Outcome outcome = state.apply(entry, Optional.empty(), command);
+    Outcome outcome = state.apply(entry, Optional.empty(), TestCommands.placed(command, 0));
     state.finish(entry);
     for (Machine machine : running()) {
       machine.clock.observe(entry.timeMillis(), true);
@@ -224,7 +225,7 @@ final class ClockedGroup {
     }
 
     @Override
-    public void propose(Command command, Consumer<ProposalOutcome> done) {
+    public void propose(LogCommand command, Consumer<ProposalOutcome> done) {
       proposals.addFirst(new Proposed(command, done));
     }
 

@@ -5,10 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.simulation.clocks.ClockedGroup.Machine;
 import io.keelmq.broker.simulation.world.World;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -123,7 +124,7 @@ class TimeKeeperTest {
     assertAhead(Duration.ZERO);
     assertEquals(1, retained());
 
-    apply(new Command.ConfirmTime());
+    apply(TestCommands.confirmTime());
     pass(Duration.ofMinutes(1));
     assertEquals(0, retained());
   }
@@ -133,8 +134,8 @@ class TimeKeeperTest {
     for (int next = LevelRange.FIRST + 1; next <= level; next++) {
       raise(next);
     }
-    apply(new Command.CreateTopic("t", TopicType.NORMAL, 1, RETENTION.toMillis()));
-    apply(StateScript.batch("p", 1, StateScript.run("t", 0, 1)));
+    apply(TestCommands.createTopic("t", TopicType.NORMAL, 1, RETENTION.toMillis()));
+    apply(StateScript.batch("p", 1, StateScript.run("t", 0, 1)).command());
   }
 
   private void stopFor(Duration time) {
@@ -150,10 +151,10 @@ class TimeKeeperTest {
   }
 
   private void raise(int level) {
-    apply(new Command.RaiseLevel(level, "simulated"));
+    apply(TestCommands.raiseLevel(level, "simulated"));
   }
 
-  private void apply(Command command) {
+  private void apply(LogCommand command) {
     group.propose(command, outcome -> {});
     group.work();
   }
@@ -166,7 +167,7 @@ class TimeKeeperTest {
 
   /** Compares the store time of an entry with the true time. */
   private void assertAhead(Duration expected) {
-    apply(new Command.AdvanceTime());
+    apply(TestCommands.advanceTime());
     long stored = group.view.timeline().clockMillis(group.view.applied().timeMillis());
     assertNear(expected.toMillis(), stored - world.wallClock().toEpochMilli());
   }

@@ -5,8 +5,8 @@ import io.keelmq.broker.serve.api.testing.FakeEntry;
 import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.Lane;
 import io.keelmq.broker.simulation.world.World;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -70,7 +70,7 @@ final class RaftGroup {
 
   void start(int featureLevel) {
     for (int level = LevelRange.FIRST + 1; level <= featureLevel; level++) {
-      var raise = new Command.RaiseLevel(level, "simulated");
+      var raise = TestCommands.raiseLevel(level, "simulated");
       uncommitted.add(entry(new Proposal(Optional.empty(), raise, List.of(), outcome -> {})));
     }
     endElection(++term);
@@ -79,7 +79,7 @@ final class RaftGroup {
   /** Commits the entries that raise a new group, before its first election. */
   void beginAt(int featureLevel) {
     for (int level = LevelRange.FIRST + 1; level <= featureLevel; level++) {
-      var raise = new Command.RaiseLevel(level, "simulated");
+      var raise = TestCommands.raiseLevel(level, "simulated");
       commit(entry(new Proposal(Optional.empty(), raise, List.of(), outcome -> {})).inherited());
     }
   }
@@ -178,7 +178,7 @@ final class RaftGroup {
     log.add(entry);
     world.note(
         name + " commits " + log.size(),
-        entry instanceof Proposed proposed ? proposed.content().command() : entry);
+        entry instanceof Proposed proposed ? proposed.content().command().command() : entry);
     replicas.forEach(SimulatedReplica::catchUp);
   }
 

@@ -6,10 +6,14 @@ import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.AdvanceTime;
+import io.keelmq.v1.log.HeldKey;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.RunKey;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,7 +33,7 @@ import java.util.stream.IntStream;
  * settled.
  *
  * <p>Each entry adds a millisecond to log time. Nothing becomes due until the test applies {@link
- * Command.AdvanceTime}.
+ * AdvanceTime}.
  *
  * <p>The log and the proposals belong to the world's thread. Brokers on sockets read the rest from
  * theirs.
@@ -113,7 +117,7 @@ public final class ScriptedGroup {
   }
 
   /** Appends a command at the leader, and returns the reply of the state machine. */
-  public Reply apply(Command command, ByteBuffer... records) {
+  public Reply apply(LogCommand command, ByteBuffer... records) {
     var done = new CompletableFuture<ProposalOutcome>();
     var proposal = new Proposal(Optional.empty(), command, List.of(records), done::complete);
     step(
@@ -131,17 +135,17 @@ public final class ScriptedGroup {
 
   public ScriptedGroup raisedTo(int highest) {
     for (int level = state().features().level() + 1; level <= highest; level++) {
-      apply(new Command.RaiseLevel(level, "test"));
+      apply(TestCommands.raiseLevel(level, "test"));
     }
     return this;
   }
 
   /** Copies the bytes of a stored or pending run to the end of the log and frees the old ones. */
-  public void relocate(StoredRun run, List<Command.RunKey> runs, List<Command.HeldKey> held) {
+  public void relocate(StoredRun run, List<RunKey> runs, List<HeldKey> held) {
     ByteBuffer entry = raft.replicas().get(0).log().entry(run.logIndex()).orElseThrow();
-    var body = new Command.Body(run.address(), 0, run.storedBytes(), runs, held);
+    var body = TestCommands.body(run.address(), run.storedBytes(), runs, held);
     apply(
-        new Command.RelocateBodies(List.of(body)), entry.slice(run.position(), run.storedBytes()));
+        TestCommands.relocateBodies(List.of(body)), entry.slice(run.position(), run.storedBytes()));
     droppedEntries.add(run.logIndex());
   }
 
@@ -233,7 +237,7 @@ public final class ScriptedGroup {
   /** The same for sends only. */
   public long queuedSends() {
     return raft.uncommitted().stream()
-        .filter(entry -> entry.proposal().command() instanceof Command.SendMessages)
+        .filter(entry -> entry.proposal().command().hasSendMessages())
         .count();
   }
 
@@ -302,7 +306,7 @@ public final class ScriptedGroup {
           boolean leads = replica.leadership().isLeader();
           if (leads && world.chance(overloadedPercent / 100.0)) {
             replica.refuse(proposal, ProposalOutcome.Reason.OVERLOADED);
-          } else if (leads && diskIsFull && proposal.command() instanceof Command.SendMessages) {
+          } else if (leads && diskIsFull && proposal.command().hasSendMessages()) {
             replica.refuse(proposal, ProposalOutcome.Reason.DISK_FULL);
           } else {
             replica.propose(proposal);

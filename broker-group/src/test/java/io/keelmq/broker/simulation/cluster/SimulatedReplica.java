@@ -15,12 +15,13 @@ import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.ChangedRows;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.CommandLevels;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.testing.MapTables;
+import io.keelmq.v1.log.LogCommand;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -114,7 +115,7 @@ final class SimulatedReplica implements Replica {
 
   /** Takes a proposal without the checks of a leader. */
   void append(Proposal proposal) {
-    Command command = tampering.command(proposal.command());
+    LogCommand command = tampering.command(proposal.command());
     var taken = new Proposal(proposal.origin(), command, proposal.records(), proposal.done());
     open.add(taken);
     group.append(leadership.term(), taken);
@@ -124,7 +125,7 @@ final class SimulatedReplica implements Replica {
     if (!leadership.isLeader() || proposal.isOfAnotherTerm(leadership.term())) {
       return Optional.of(ProposalOutcome.Reason.NOT_LEADER);
     }
-    if (!view.features().reaches(proposal.command().neededLevel())) {
+    if (!view.features().reaches(CommandLevels.needed(proposal.command()))) {
       return Optional.of(ProposalOutcome.Reason.FEATURE_LEVEL);
     }
     return world.chance(world.rates().overload())

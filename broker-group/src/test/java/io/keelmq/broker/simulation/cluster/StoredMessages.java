@@ -5,8 +5,8 @@ import io.keelmq.broker.serve.api.testing.FakeEntry;
 import io.keelmq.broker.simulation.oracle.Model;
 import io.keelmq.broker.simulation.oracle.Place;
 import io.keelmq.broker.simulation.oracle.Sent;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 
 /** Reports to the model what one broker group stores, when the first of its replicas applies it. */
 final class StoredMessages {
@@ -23,11 +23,11 @@ final class StoredMessages {
       return;
     }
     reportedIndex = index;
-    if (entry.command() instanceof Command.SendMessages send
+    if (entry.command().command().hasSendMessages()
         && reply instanceof Reply.Stored stored
         && !stored.duplicate()) {
-      for (int i = 0; i < send.runs().size(); i++) {
-        Command.Run run = send.runs().get(i);
+      for (int i = 0; i < entry.command().runs().size(); i++) {
+        Run run = entry.command().runs().get(i);
         long offset = stored.firstOffsets().get(i);
         for (Sent message :
             model.parse(ByteString.copyFrom(entry.bytes().slice(run.position(), run.bytes())))) {

@@ -1,7 +1,7 @@
 package io.keelmq.broker.simulation.cluster;
 
 import io.keelmq.broker.ProposalOutcome;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.v1.log.LogCommand;
 
 /** Plants a fault in the cluster. By default, nothing is changed. */
 public interface Tampering {
@@ -9,12 +9,12 @@ public interface Tampering {
   Tampering NONE = new Tampering() {};
 
   /** Replaces a command before it enters the log. */
-  default Command command(Command proposed) {
+  default LogCommand command(LogCommand proposed) {
     return proposed;
   }
 
   /** Replaces the outcome that the proposer of a command gets. */
-  default ProposalOutcome outcome(Command proposed, ProposalOutcome outcome) {
+  default ProposalOutcome outcome(LogCommand proposed, ProposalOutcome outcome) {
     return outcome;
   }
 

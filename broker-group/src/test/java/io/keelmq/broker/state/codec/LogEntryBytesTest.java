@@ -4,37 +4,36 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
-import io.keelmq.broker.state.codec.LogEntryBytes.Placed;
 import io.keelmq.broker.state.model.CheckSchedule;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.QueueOffset;
-import io.keelmq.broker.state.model.Command.Run;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.CommandLevels;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterSettings;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Growth;
-import io.keelmq.broker.state.model.Guard;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.LeaseId;
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.LiteBinding;
-import io.keelmq.broker.state.model.LiteStart;
 import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Seeds;
+import io.keelmq.v1.LiteStart;
 import io.keelmq.v1.log.GrantLeases;
 import io.keelmq.v1.log.JoinReplica;
 import io.keelmq.v1.log.LogCommand;
@@ -50,14 +49,13 @@ import io.keelmq.v1.log.SettleLeases;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class LogEntryBytesTest {
@@ -67,19 +65,19 @@ class LogEntryBytesTest {
   private static final Spread SPREAD =
       new Spread(8, List.of("g0", "g1"), List.of(0, 1, -1), List.of(2, -1), -1);
 
-  private static final List<Command> COMMANDS =
+  private static final List<LogCommand> COMMANDS =
       List.of(
-          new Command.CreateTopic("t", TopicType.FIFO, 4, 0),
-          new Command.AlterTopic("t", TopicType.MIXED),
-          new Command.AlterTopic("t", OptionalInt.of(8), OptionalLong.empty()),
-          new Command.AlterTopic("t", OptionalInt.empty(), OptionalLong.of(0)),
-          new Command.DeleteTopic("t"),
-          new Command.DeleteTopic("t", OptionalLong.of(0)),
-          new Command.Guarded(new Guard(7, "t", "g"), new Command.DeleteTopic("t")),
-          new Command.PlaceTopic("t", TopicType.DELAY, 9, 7, SPREAD, OptionalLong.of(0)),
-          new Command.PlaceTopic("t", TopicType.NORMAL, 0, 0, SPREAD, OptionalLong.empty()),
-          new Command.PutBrokerGroups(List.of("g0", "g1"), 1),
-          new Command.PlaceTopic(
+          TestCommands.createTopic("t", TopicType.FIFO, 4, 0),
+          TestCommands.alterTopic("t", TopicType.MIXED),
+          TestCommands.alterTopic("t", OptionalInt.of(8), OptionalLong.empty()),
+          TestCommands.alterTopic("t", OptionalInt.empty(), OptionalLong.of(0)),
+          TestCommands.deleteTopic("t"),
+          TestCommands.deleteTopic("t", OptionalLong.of(0)),
+          TestCommands.guarded(TestCommands.guard(7, "t", "g"), TestCommands.deleteTopic("t")),
+          TestCommands.placeTopic("t", TopicType.DELAY, 9, 7, SPREAD, OptionalLong.of(0)),
+          TestCommands.placeTopic("t", TopicType.NORMAL, 0, 0, SPREAD, OptionalLong.empty()),
+          TestCommands.putBrokerGroups(List.of("g0", "g1"), 1),
+          TestCommands.placeTopic(
               "t",
               TopicType.NORMAL,
               0,
@@ -91,39 +89,39 @@ class LogEntryBytesTest {
                   List.of(-1),
                   0,
                   new Spread.Moves(List.of(-1, 0), List.of(1), 1, true)),
-              OptionalLong.of(Command.PlaceTopic.WHOLE)),
-          new Command.PlaceTopic(
+              OptionalLong.of(Commands.WHOLE)),
+          TestCommands.placeTopic(
               "t",
               TopicType.NORMAL,
               0,
               0,
               SPREAD.withMoves(SPREAD.moves().withStarts(List.of(-1L, 1L << 40, -2L))),
               OptionalLong.empty()),
-          new Command.MarkRetries("billing", List.of(3L, 1L << 40), true),
-          new Command.SetMemberFilters(
+          TestCommands.markRetries("billing", List.of(3L, 1L << 40), true),
+          TestCommands.setMemberFilters(
               "billing", "orders", List.of(new FilterText(FilterText.Kind.SQL, "a = 1"))),
-          new Command.HandOver("billing", 3, 2, List.of(3L, 1L << 40), "it has left"),
-          new Command.PauseConsumerGroup("billing", true, true),
-          new Command.HeldForwarded(3, List.of(new HeldId(4, 5))),
-          new Command.CatalogueFollowed(Long.MAX_VALUE),
-          new Command.DrainBrokerGroup("g1", true),
-          new Command.SetLimits("topics", 7),
-          new Command.FollowClocks(3, -7, OptionalLong.empty()),
-          new Command.FollowClocks(0, 1L << 40, OptionalLong.of(0)),
-          new Command.ConfirmTime(),
+          TestCommands.handOver("billing", 3, 2, List.of(3L, 1L << 40), "it has left"),
+          TestCommands.pauseConsumerGroup("billing", true, true),
+          TestCommands.heldForwarded(3, List.of(new HeldId(4, 5))),
+          TestCommands.catalogueFollowed(Long.MAX_VALUE),
+          TestCommands.drainBrokerGroup("g1", true),
+          TestCommands.setLimits("topics", 7),
+          TestCommands.followClocks(3, -7, OptionalLong.empty()),
+          TestCommands.followClocks(0, 1L << 40, OptionalLong.of(0)),
+          TestCommands.confirmTime(),
           LiteScript.createTopic(1, 2),
           LiteScript.alterExpiry(0),
           LiteScript.createGroup("g", new LiteBinding("t", true, false, 7, true, false), 3),
           LiteScript.rebind("g", new LiteBinding("t", false, true, 7, false, true)),
-          new Command.SubscribeNames(
+          TestCommands.subscribeNames(
               "g",
               "t",
               "c",
               List.of("a", "b"),
               List.of("c"),
               true,
-              new LiteStart(LiteStart.Kind.BACK, 5)),
-          new Command.GrantLeases(
+              TestCommands.liteStart(LiteStart.Kind.BACK, 5)),
+          TestCommands.grantLeases(
               "g",
               "t",
               0,
@@ -131,56 +129,55 @@ class LogEntryBytesTest {
               "c",
               "",
               1_000,
-              List.of(
-                  new Command.FromNames(List.of(new Command.Candidates(3, OffsetSet.of(2, 9)))))),
-          new Command.PutAccess(0, "user anna", ByteBuffer.wrap(new byte[] {1, 2, 3})),
-          new Command.RemoveBrokerGroup("g1", 77),
-          new Command.EarlierQueuesConsumed(new Subscription(3, 4, 5), 6),
-          new Command.AwaitMessageGroups(new Subscription(3, 4, 5), 6, List.of(-7L, 8L)),
-          new Command.InheritSubscription(3, "billing", ConsumptionKind.LEASE, 4),
-          new Command.InheritSubscription(3, "billing", ConsumptionKind.LEASE, 4, 1_234),
-          new Command.StartSubscription("g", "t", 1_234),
-          new Command.StartSubscription("g", "t", 0, OptionalLong.of(0)),
-          new Command.AssignPops("g"),
-          new Command.StartOffsets("g", "t", 1),
-          new Command.NotePull("g", "t", 1, 2, 3),
-          new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(1, 2))),
-          new Command.ImportRetries("g", "t", 1, List.of(new Command.ImportedRetry(2, 3, 4, -5))),
-          new Command.SetOffsets("g", "t", List.of(new Command.Commit(1, 2, 3, 4))),
-          new Command.SubscriptionAnnounced(3, 4),
-          new Command.EndSubscription("g", "t"),
-          new Command.SetOffsets(
-              "g", "t", List.of(new Command.Commit(1, 2, 3), new Command.Commit(4, 5, -1))),
-          new Command.LockQueues("g", "t", new LockOwner("c", "10.0.0.1"), List.of(0, 3)),
-          new Command.UnlockQueues("g", "t", new LockOwner("c", "10.0.0.1"), List.of(3)),
-          new Command.SendBack("g", "t", 1, 2, 3, OptionalLong.of(0)),
-          new Command.SendBack("g", "t", 1, 2, 3, OptionalLong.empty()),
-          new Command.OpenGroupTopic("g", true),
-          new Command.FinishDeadLetters(
-              "g", 2, List.of(new Command.Candidates(-7, OffsetSet.of(3, 5))), true),
-          new Command.PauseConsumerGroup("g", true),
-          new Command.BindNamespace("t", "ns", true),
-          new Command.TrimQueues(List.of(new Command.Trim(1, 2, 3, new Command.ByPurge()))),
-          new Command.SettleLeases(
+              List.of(TestCommands.fromNames(List.of(Commands.candidates(3, OffsetSet.of(2, 9)))))),
+          TestCommands.putAccess(0, "user anna", ByteBuffer.wrap(new byte[] {1, 2, 3})),
+          TestCommands.removeBrokerGroup("g1", 77),
+          TestCommands.earlierQueuesConsumed(new Subscription(3, 4, 5), 6),
+          TestCommands.awaitMessageGroups(new Subscription(3, 4, 5), 6, List.of(-7L, 8L)),
+          TestCommands.inheritSubscription(3, "billing", ConsumptionKind.LEASE, 4),
+          TestCommands.inheritSubscription(3, "billing", ConsumptionKind.LEASE, 4, 1_234),
+          TestCommands.startSubscription("g", "t", 1_234),
+          TestCommands.startSubscription("g", "t", 0, OptionalLong.of(0)),
+          TestCommands.assignPops("g"),
+          TestCommands.startOffsets("g", "t", 1),
+          TestCommands.notePull("g", "t", 1, 2, 3),
+          TestCommands.importOffsets("g", "t", List.of(TestCommands.queueOffset(1, 2))),
+          TestCommands.importRetries("g", "t", 1, List.of(TestCommands.importedRetry(2, 3, 4, -5))),
+          TestCommands.setOffsets("g", "t", List.of(TestCommands.commit(1, 2, 3, 4))),
+          TestCommands.subscriptionAnnounced(3, 4),
+          TestCommands.endSubscription("g", "t"),
+          TestCommands.setOffsets(
+              "g", "t", List.of(TestCommands.commit(1, 2, 3), TestCommands.commit(4, 5, -1))),
+          TestCommands.lockQueues("g", "t", new LockOwner("c", "10.0.0.1"), List.of(0, 3)),
+          TestCommands.unlockQueues("g", "t", new LockOwner("c", "10.0.0.1"), List.of(3)),
+          TestCommands.sendBack("g", "t", 1, 2, 3, OptionalLong.of(0)),
+          TestCommands.sendBack("g", "t", 1, 2, 3, OptionalLong.empty()),
+          TestCommands.openGroupTopic("g", true),
+          TestCommands.finishDeadLetters(
+              "g", 2, List.of(Commands.candidates(-7, OffsetSet.of(3, 5))), true),
+          TestCommands.pauseConsumerGroup("g", true),
+          TestCommands.bindNamespace("t", "ns", true),
+          TestCommands.trimQueues(List.of(TestCommands.trim(1, 2, 3, TestCommands.byPurge()))),
+          TestCommands.settleLeases(
               "g",
               "t",
               1,
               2,
               List.of(
-                  new Command.Settlement(
-                      SettlementKind.NACK, new LeaseId(3, 4), OffsetSet.EMPTY, 5, "größe"))),
-          new Command.ConvertConsumerGroup(
+                  TestCommands.settlement(
+                      SettleLeases.Kind.NACK, new LeaseId(3, 4), OffsetSet.EMPTY, 5, "größe"))),
+          TestCommands.convertConsumerGroup(
               "g",
               new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 3, false),
               List.of("t", "u")),
-          new Command.PutDeadLetterSettings(new DeadLetterSettings("%DLQ%g", 5_000, 2)),
-          new Command.SubscriptionsInherited(3, 77),
-          new Command.LocateSend("t", 1, 4, "c", "m", OptionalInt.of(0)),
-          new Command.LocateSend("t", 1, 4, "c", "m", OptionalInt.empty()),
-          new Command.SendMessages(
-              new Command.ClientMessageIds("c", List.of("d"), OptionalLong.of(0)), List.of()),
-          new Command.CreateTopic("t", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
-          new Command.PlaceTopic(
+          TestCommands.putDeadLetterSettings(new DeadLetterSettings("%DLQ%g", 5_000, 2)),
+          TestCommands.subscriptionsInherited(3, 77),
+          TestCommands.locateSend("t", 1, 4, "c", "m", OptionalInt.of(0)),
+          TestCommands.locateSend("t", 1, 4, "c", "m", OptionalInt.empty()),
+          TestCommands.sendMessages(
+              TestCommands.clientMessageIds("c", List.of("d"), OptionalLong.of(0)), List.of()),
+          TestCommands.createTopic("t", TopicType.NORMAL, 1, 0, 0, false, Deduplication.ON),
+          TestCommands.placeTopic(
               "t",
               TopicType.NORMAL,
               0,
@@ -190,35 +187,38 @@ class LogEntryBytesTest {
               false,
               Deduplication.OFF,
               List.of(new Growth(2, 1_234))),
-          new Command.AdoptMessageIds(
+          TestCommands.adoptMessageIds(
               "t",
               List.of(
-                  new Command.StoredId("c", "m1", 1_234, 2, Long.MAX_VALUE, Optional.empty()),
-                  new Command.StoredId(
+                  TestCommands.storedId("c", "m1", 1_234, 2, Long.MAX_VALUE, Optional.empty()),
+                  TestCommands.storedId(
                       "c", "m2", -1, 0, Reply.Stored.HELD, Optional.of(new HeldId(5, 3))))),
-          new Command.CreateConsumerGroup("g", ConsumptionKind.LEASE),
-          new Command.DeleteConsumerGroup("g"),
-          new Command.DeleteConsumerGroup("g", OptionalLong.of(5)),
-          new Command.CommitOffsets(
-              "g", "t", 3, List.of(new QueueOffset(0, 7), new QueueOffset(2, Long.MAX_VALUE))),
-          new Command.SeekOffsets("g", "t", List.of(new QueueOffset(1, 0))),
-          new Command.RecallMessage("t", new HeldId(Long.MAX_VALUE, 7)),
-          new Command.EndTransaction("t", new HeldId(5, 0), true),
-          new Command.EndTransaction("t", new HeldId(-5, -1), false),
-          new Command.HeardChecks(List.of()),
-          new Command.HeardChecks(
+          TestCommands.createConsumerGroup("g", ConsumptionKind.LEASE),
+          TestCommands.deleteConsumerGroup("g"),
+          TestCommands.deleteConsumerGroup("g", OptionalLong.of(5)),
+          TestCommands.commitOffsets(
+              "g",
+              "t",
+              3,
+              List.of(TestCommands.queueOffset(0, 7), TestCommands.queueOffset(2, Long.MAX_VALUE))),
+          TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(1, 0))),
+          TestCommands.recallMessage("t", new HeldId(Long.MAX_VALUE, 7)),
+          TestCommands.endTransaction("t", new HeldId(5, 0), true),
+          TestCommands.endTransaction("t", new HeldId(-5, -1), false),
+          TestCommands.heardChecks(List.of()),
+          TestCommands.heardChecks(
               List.of(
-                  new Command.HeardCheck(7, new HeldId(5, 3), 1),
-                  new Command.HeardCheck(-1, new HeldId(-5, -1), Integer.MAX_VALUE))),
-          new Command.CreateConsumerGroup(
+                  TestCommands.heardCheck(7, new HeldId(5, 3), 1),
+                  TestCommands.heardCheck(-1, new HeldId(-5, -1), Integer.MAX_VALUE))),
+          TestCommands.createConsumerGroup(
               "f", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 3, true)),
-          new Command.CreateConsumerGroup(
+          TestCommands.createConsumerGroup(
               "k", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, false, 0)),
-          new Command.AlterConsumerGroup("k", 7),
-          new Command.AlterConsumerGroup(
+          TestCommands.alterConsumerGroup("k", 7),
+          TestCommands.alterConsumerGroup(
               "k", OptionalLong.empty(), OptionalInt.of(3), Optional.of(List.of(1_000L, 5_000L))),
-          new Command.SubscribeGroup("g", "t"),
-          new Command.UpdateFilters(
+          TestCommands.subscribeGroup("g", "t"),
+          TestCommands.updateFilters(
               "g",
               "t",
               List.of(
@@ -226,7 +226,7 @@ class LogEntryBytesTest {
                   new FilterText(FilterText.Kind.SQL, "price > 9")),
               List.of(3, 1),
               List.of(Integer.MAX_VALUE)),
-          new Command.GrantLeases(
+          TestCommands.grantLeases(
               "g",
               "t",
               1,
@@ -235,18 +235,18 @@ class LogEntryBytesTest {
               "",
               30_000,
               List.of(
-                  new Command.FromCursor(
+                  TestCommands.fromCursor(
                       4,
                       9,
                       List.of(),
-                      List.of(new Command.Waits(-7, OffsetSet.of(4, 8), List.of(1, 4)))),
-                  new Command.FromReady(
+                      List.of(TestCommands.waits(-7, OffsetSet.of(4, 8), List.of(1, 4)))),
+                  TestCommands.fromReady(
                       new LeaseId(77, 3),
                       List.of(),
                       OffsetSet.EMPTY,
-                      List.of(new Command.Waits(0, OffsetSet.of(9), List.of())))),
+                      List.of(TestCommands.waits(0, OffsetSet.of(9), List.of())))),
               4),
-          new Command.GrantLeases(
+          TestCommands.grantLeases(
               "g",
               "t",
               1,
@@ -255,69 +255,58 @@ class LogEntryBytesTest {
               "attempt",
               30_000,
               List.of(
-                  new Command.FromCursor(
+                  TestCommands.fromCursor(
                       4,
                       9,
                       List.of(
-                          new Candidates(0, OffsetSet.of(4, 6, 7)),
-                          new Candidates(-77, OffsetSet.of(8)))),
-                  new Command.FromCursor(9, 9, List.of()),
-                  new Command.FromReady(
+                          Commands.candidates(0, OffsetSet.of(4, 6, 7)),
+                          Commands.candidates(-77, OffsetSet.of(8)))),
+                  TestCommands.fromCursor(9, 9, List.of()),
+                  TestCommands.fromReady(
                       new LeaseId(77, 3),
-                      List.of(new Candidates(5, OffsetSet.range(0, 3))),
+                      List.of(Commands.candidates(5, OffsetSet.range(0, 3))),
                       OffsetSet.of(3)),
-                  new Command.FromReady(new LeaseId(0, 0), List.of(), OffsetSet.EMPTY))),
-          new Command.SettleLeases(
+                  TestCommands.fromReady(new LeaseId(0, 0), List.of(), OffsetSet.EMPTY))),
+          TestCommands.settleLeases(
               "g",
               "t",
               1,
               2,
-              Arrays.stream(SettlementKind.values())
+              EnumSet.range(SettleLeases.Kind.ACK, SettleLeases.Kind.CRASH).stream()
                   .map(
                       kind ->
-                          new Settlement(
+                          TestCommands.settlement(
                               kind,
                               new LeaseId(Long.MAX_VALUE, Integer.MAX_VALUE),
-                              kind == SettlementKind.ACK
+                              kind == SettleLeases.Kind.ACK
                                   ? OffsetSet.EMPTY
                                   : OffsetSet.range(Long.MAX_VALUE - 5, 3),
-                              // A different value for each kind.
                               kind.name().length() * 1_000L))
                   .toList()),
-          new Command.AdvanceTime(),
-          new Command.RecordMembers(
-              List.of(new Command.Founder("n1", "h:1", "h:2", Integer.MAX_VALUE))),
-          new Command.JoinReplica("n1", "h:1", "h:2", -7),
-          new Command.AnnounceReplica("n4", "h:1", "h:2", true),
-          new Command.PromoteReplica("n4"),
-          new Command.DemoteReplica("n4"),
-          new Command.RetireReplica("n4"),
-          new Command.ReplicaVotes("n4", 1_000_000_000),
-          new Command.ReplicaLeft("n4", 0),
-          new Command.RaiseLevel(2, "0.2.0"),
-          new Command.RaiseLevel(Integer.MAX_VALUE, ""),
-          new Command.SendMessages(new Command.ClientMessageIds("c"), List.of()),
-          new Command.RelocateBodies(List.of()),
-          new Command.TrimQueues(List.of()));
+          TestCommands.advanceTime(),
+          TestCommands.recordMembers(
+              List.of(TestCommands.founder("n1", "h:1", "h:2", Integer.MAX_VALUE))),
+          TestCommands.joinReplica("n1", "h:1", "h:2", -7),
+          TestCommands.announceReplica("n4", "h:1", "h:2", true),
+          TestCommands.promoteReplica("n4"),
+          TestCommands.demoteReplica("n4"),
+          TestCommands.retireReplica("n4"),
+          TestCommands.replicaVotes("n4", 1_000_000_000),
+          TestCommands.replicaLeft("n4", 0),
+          TestCommands.raiseLevel(2, "0.2.0"),
+          TestCommands.raiseLevel(Integer.MAX_VALUE, ""),
+          TestCommands.sendMessages(TestCommands.clientMessageIds("c"), List.of()),
+          TestCommands.relocateBodies(List.of()),
+          TestCommands.trimQueues(List.of()));
 
-  /**
-   * Java 17 has no switch over sealed types, so the compiler does not notice a command that the
-   * encoder or the state machine forgot.
-   */
   @Test
   void everyCommandIsListedHereAndTheStateMachineHasARuleForIt() {
-    var listed = COMMANDS.stream().map(Object::getClass).collect(Collectors.toSet());
-    assertEquals(records(Command.class).collect(Collectors.toSet()), listed);
+    var listed = COMMANDS.stream().map(LogCommand::getCommandCase).collect(Collectors.toSet());
+    assertEquals(EnumSet.complementOf(EnumSet.of(LogCommand.CommandCase.COMMAND_NOT_SET)), listed);
 
     // A command without a rule throws; the reply to the others does not matter here.
     var script = new StateScript().raised();
     COMMANDS.forEach(script::apply);
-  }
-
-  private static Stream<Class<?>> records(Class<?> type) {
-    return type.isSealed()
-        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(LogEntryBytesTest::records)
-        : Stream.of(type);
   }
 
   @Test
@@ -339,14 +328,17 @@ class LogEntryBytesTest {
   void givesBackEveryCommand() {
     for (Optional<CommandOrigin> origin : List.of(ORIGIN, Optional.<CommandOrigin>empty())) {
       List<LogCommand> logged =
-          COMMANDS.stream().map(command -> CommandEncoder.encode(origin, command)).toList();
+          COMMANDS.stream().map(command -> LogEntryBytes.logged(origin, command)).toList();
 
       var decoded = LogEntryBytes.decode(1, LogEntryBytes.encode(1_234, logged, List.of()));
 
       assertEquals(1_234, decoded.timeMillis());
       assertEquals(
-          COMMANDS.stream().map(command -> new Placed(origin, command)).toList(),
-          decoded.commands());
+          COMMANDS,
+          decoded.commands().stream()
+              .map(one -> one.command().toBuilder().clearOrigin().build())
+              .toList());
+      decoded.commands().forEach(one -> assertEquals(origin, one.origin()));
     }
   }
 
@@ -357,22 +349,22 @@ class LogEntryBytesTest {
     assertEquals(
         "a2012a0a01741001180920072a1b080812026730120267311a020001220b01ffffffffffffffffff01"
             + "30013800",
-        hex(new Command.PlaceTopic("t", TopicType.NORMAL, 9, 7, spread, OptionalLong.of(0))));
+        hex(TestCommands.placeTopic("t", TopicType.NORMAL, 9, 7, spread, OptionalLong.of(0))));
     assertEquals(
-        "aa010a0a0267300a0267311001", hex(new Command.PutBrokerGroups(List.of("g0", "g1"), 1)));
-    assertEquals("b2010308ac02", hex(new Command.CatalogueFollowed(300)));
+        "aa010a0a0267300a0267311001", hex(TestCommands.putBrokerGroups(List.of("g0", "g1"), 1)));
+    assertEquals("b2010308ac02", hex(TestCommands.catalogueFollowed(300)));
     assertEquals(
         "ba01130a0174120e0a0163120269641864200228ac02",
         hex(
-            new Command.AdoptMessageIds(
-                "t", List.of(new Command.StoredId("c", "id", 100, 2, 300, Optional.empty())))));
-    assertEquals("22030a0174", hex(new Command.DeleteTopic("t")));
-    assertEquals("22050a01741009", hex(new Command.DeleteTopic("t", OptionalLong.of(9))));
-    assertEquals("32050a01671009", hex(new Command.DeleteConsumerGroup("g", OptionalLong.of(9))));
+            TestCommands.adoptMessageIds(
+                "t", List.of(TestCommands.storedId("c", "id", 100, 2, 300, Optional.empty())))));
+    assertEquals("22030a0174", hex(TestCommands.deleteTopic("t")));
+    assertEquals("22050a01741009", hex(TestCommands.deleteTopic("t", OptionalLong.of(9))));
+    assertEquals("32050a01671009", hex(TestCommands.deleteConsumerGroup("g", OptionalLong.of(9))));
   }
 
-  private static String hex(Command command) {
-    return HexFormat.of().formatHex(CommandEncoder.encode(Optional.empty(), command).toByteArray());
+  private static String hex(LogCommand command) {
+    return HexFormat.of().formatHex(LogEntryBytes.logged(Optional.empty(), command).toByteArray());
   }
 
   @Test
@@ -384,7 +376,8 @@ class LogEntryBytesTest {
     var rise =
         RaiseFeatureLevel.newBuilder().setSoftwareVersion("9.9.9").setUnknownFields(added).build();
 
-    assertEquals(new Command.RaiseLevel(9, "9.9.9"), decoded(rise.toBuilder().setLevel(9).build()));
+    assertEquals(
+        TestCommands.raiseLevel(9, "9.9.9"), decoded(rise.toBuilder().setLevel(9).build()));
     assertThrows(
         UnreadableEntryException.class, () -> decoded(rise.toBuilder().setLevel(2).build()));
     assertThrows(
@@ -392,7 +385,7 @@ class LogEntryBytesTest {
         () -> decoded(RaiseFeatureLevel.newBuilder().setLevel(1).build()));
   }
 
-  private static Command decoded(RaiseFeatureLevel rise) {
+  private static LogCommand decoded(RaiseFeatureLevel rise) {
     var logged = LogCommand.newBuilder().setRaiseFeatureLevel(rise).build();
     ByteBuffer entry = LogEntryBytes.encode(1, List.of(logged), List.of());
     return LogEntryBytes.decode(1, entry).commands().get(0).command();
@@ -401,15 +394,18 @@ class LogEntryBytesTest {
   @Test
   void placesRunsWhereTheirRecordsAre() {
     var first =
-        new Command.SendMessages(
-            new Command.ProducerSequence("p", 1, 2),
-            List.of(new Run("a", 0, 1, 0, 3, List.of()), new Run("b", 1, 2, 0, 4, List.of())));
+        TestCommands.sendMessages(
+            TestCommands.producerSequence("p", 1, 2),
+            List.of(
+                TestCommands.run("a", 0, 1, 0, 3, List.of()),
+                TestCommands.run("b", 1, 2, 0, 4, List.of())));
     var second =
-        new Command.SendMessages(
-            new Command.ClientMessageIds("c"), List.of(new Run("a", 2, 1, 0, 2, List.of("id"))));
+        TestCommands.sendMessages(
+            TestCommands.clientMessageIds("c"),
+            List.of(TestCommands.run("a", 2, 1, 0, 2, List.of("id"))));
     var logged =
         List.of(
-            CommandEncoder.encode(Optional.empty(), first), CommandEncoder.encode(ORIGIN, second));
+            LogEntryBytes.logged(Optional.empty(), first), LogEntryBytes.logged(ORIGIN, second));
 
     ByteBuffer entry =
         LogEntryBytes.encode(
@@ -417,11 +413,11 @@ class LogEntryBytesTest {
     var decoded = LogEntryBytes.decode(1, entry);
 
     var runs = new ArrayList<Run>();
-    decoded.commands().forEach(one -> runs.addAll(((Command.SendMessages) one.command()).runs()));
+    decoded.commands().forEach(one -> runs.addAll(one.runs()));
     assertEquals("xxx", textAt(entry, runs.get(0)));
     assertEquals("yyyy", textAt(entry, runs.get(1)));
     assertEquals("zz", textAt(entry, runs.get(2)));
-    assertEquals(List.of("id"), runs.get(2).messageIds());
+    assertEquals(List.of("id"), runs.get(2).header().getMessageIdsList());
     assertEquals(0, entry.position());
     assertEquals(
         LogEntryBytes.encode(1, logged, List.of(bytes("xxx"), bytes("yyyy"), bytes("zz"))), entry);
@@ -431,49 +427,51 @@ class LogEntryBytesTest {
   void givesBackWhenRunsGetTheirOffsets() {
     var placings =
         List.of(
-            Command.Placing.AT_ONCE,
-            Command.Placing.at(1_700_000_000_000L),
-            Command.Placing.onCommit(0),
-            Command.Placing.onCommit(90_000),
-            new Command.Placing(0, true, 1, new CheckSchedule(2_000, 300), true),
-            new Command.Placing(-1, true, -1));
-    var runs = placings.stream().map(one -> new Run("a", 0, 1, 0, 0, List.of(), one)).toList();
-    var send = new Command.SendMessages(new Command.ProducerSequence("p", 1, 2), runs);
+            Placing.AT_ONCE,
+            Placing.at(1_700_000_000_000L),
+            Placing.onCommit(0),
+            Placing.onCommit(90_000),
+            new Placing(0, true, 1, new CheckSchedule(2_000, 300), true),
+            new Placing(-1, true, -1));
+    var runs =
+        placings.stream().map(one -> TestCommands.run("a", 0, 1, 0, 0, List.of(), one)).toList();
+    var send = TestCommands.sendMessages(TestCommands.producerSequence("p", 1, 2), runs);
 
     var decoded =
         LogEntryBytes.decode(
             1,
             LogEntryBytes.encode(
-                1, List.of(CommandEncoder.encode(Optional.empty(), send)), List.of()));
+                1, List.of(LogEntryBytes.logged(Optional.empty(), send)), List.of()));
 
-    var back = (Command.SendMessages) decoded.commands().get(0).command();
+    var back = decoded.commands().get(0);
     assertEquals(placings, back.runs().stream().map(Run::placing).toList());
   }
 
   @Test
   void writesRunsThatGetTheirOffsetsAtOnceAsBefore() {
     var send =
-        new Command.SendMessages(
-            new Command.ProducerSequence("p", 1, 2), List.of(new Run("a", 0, 1, 0, 3, List.of())));
+        TestCommands.sendMessages(
+            TestCommands.producerSequence("p", 1, 2),
+            List.of(TestCommands.run("a", 0, 1, 0, 3, List.of())));
 
-    RunHeader run = CommandEncoder.encode(Optional.empty(), send).getSendMessages().getRuns(0);
+    RunHeader run = LogEntryBytes.logged(Optional.empty(), send).getSendMessages().getRuns(0);
 
     assertEquals(RunHeader.newBuilder().setTopic("a").setCount(1).setRecordBytes(3).build(), run);
   }
 
   @Test
   void storesNonsenseForTheStateMachineToRefuse() {
-    var nonsense = new Command.AlterTopic("t", OptionalInt.of(0), OptionalLong.of(-1));
+    var nonsense = TestCommands.alterTopic("t", OptionalInt.of(0), OptionalLong.of(-1));
 
     var decoded =
         LogEntryBytes.decode(
             1,
             LogEntryBytes.encode(
-                1, List.of(CommandEncoder.encode(Optional.empty(), nonsense)), List.of()));
+                1, List.of(LogEntryBytes.logged(Optional.empty(), nonsense)), List.of()));
 
-    var altered = (Command.AlterTopic) decoded.commands().get(0).command();
-    assertTrue(altered.queues().getAsInt() < 1);
-    assertTrue(altered.retentionMillis().getAsLong() < 0);
+    var altered = decoded.commands().get(0).command();
+    assertTrue(altered.getPutTopic().getQueues() < Commands.SAME_QUEUES);
+    assertTrue(altered.getPutTopic().getRetentionMillis() < Commands.SAME_RETENTION);
   }
 
   @Test
@@ -490,7 +488,7 @@ class LogEntryBytesTest {
         UnknownFieldSet.newBuilder()
             .addField(77, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
             .build();
-    var send = CommandEncoder.encode(Optional.empty(), COMMANDS.get(0));
+    var send = LogEntryBytes.logged(Optional.empty(), COMMANDS.get(0));
 
     assertUnreadable(entry(LogCommand.newBuilder().setUnknownFields(future)), "77");
     assertUnreadable(entry(LogCommand.newBuilder()), "without content");
@@ -543,13 +541,78 @@ class LogEntryBytesTest {
   }
 
   @Test
+  void refusesAnUnknownFieldInAnyMessageOfAnyCommand() {
+    for (LogCommand command : COMMANDS) {
+      if (CommandLevels.understoodFrom(command) <= LevelRange.NEWEST) {
+        for (LogCommand newer : withUnknownField(LogEntryBytes.logged(ORIGIN, command))) {
+          assertUnreadable(entry(newer.toBuilder()), "has fields [777]");
+        }
+      }
+    }
+  }
+
+  @Test
+  void dropsTheUnknownFieldsOfMessagesThatOthersHaveSent() {
+    for (LogCommand command : COMMANDS) {
+      if (!command.hasSendMessages() && !command.hasGrantLeases() && !command.hasSettleLeases()) {
+        for (LogCommand newer : withUnknownField(command)) {
+          assertEquals(command, LogEntryBytes.logged(Optional.empty(), newer));
+        }
+      }
+    }
+  }
+
+  @Test
+  void writesNoValueThatItCannotRead() {
+    var unknownType = Commands.of(PutTopic.newBuilder().setTopic("t").setTypeValue(99));
+
+    assertThrows(IllegalArgumentException.class, () -> LogEntryBytes.logged(ORIGIN, unknownType));
+  }
+
+  @Test
+  void readsAHeaderThatIsLongerThanItNeedsToBe() {
+    // The time 5 as a varint of two bytes.
+    byte[] entry = HexFormat.of().parseHex("0100000003088500");
+
+    assertEquals(5, LogEntryBytes.decode(1, ByteBuffer.wrap(entry)).timeMillis());
+  }
+
+  /** One copy for each message in the command, in which only that message has an unknown field. */
+  private static List<LogCommand> withUnknownField(LogCommand command) {
+    return variants(command).stream().map(LogCommand.class::cast).toList();
+  }
+
+  private static List<Message> variants(Message message) {
+    var field = UnknownFieldSet.Field.newBuilder().addVarint(0).build();
+    var unknown = UnknownFieldSet.newBuilder().addField(777, field).build();
+    var variants = new ArrayList<Message>();
+    variants.add(message.toBuilder().setUnknownFields(unknown).build());
+    message
+        .getAllFields()
+        .forEach(
+            (name, value) -> {
+              if (value instanceof Message inner) {
+                variants(inner)
+                    .forEach(one -> variants.add(message.toBuilder().setField(name, one).build()));
+              } else if (value instanceof List<?> list && list.get(0) instanceof Message first) {
+                variants(first)
+                    .forEach(
+                        one ->
+                            variants.add(
+                                message.toBuilder().setRepeatedField(name, 0, one).build()));
+              }
+            });
+    return variants;
+  }
+
+  @Test
   void refusesPayloadThatTheHeaderDoesNotAccountFor() {
     var command =
-        CommandEncoder.encode(
+        LogEntryBytes.logged(
             Optional.empty(),
-            new Command.SendMessages(
-                new Command.ClientMessageIds("c"),
-                List.of(new Run("a", 0, 1, 0, 3, List.of("id")))));
+            TestCommands.sendMessages(
+                TestCommands.clientMessageIds("c"),
+                List.of(TestCommands.run("a", 0, 1, 0, 3, List.of("id")))));
 
     assertUnreadable(LogEntryBytes.encode(1, List.of(command), List.of()), "accounts for");
     assertUnreadable(
@@ -562,7 +625,7 @@ class LogEntryBytesTest {
     byte[] whole =
         LogEntryBytes.encode(
                 1,
-                COMMANDS.stream().map(one -> CommandEncoder.encode(ORIGIN, one)).toList(),
+                COMMANDS.stream().map(one -> LogEntryBytes.logged(ORIGIN, one)).toList(),
                 List.of())
             .array();
     int unreadable = 0;

@@ -8,21 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.replica.ReplicaCluster;
 import io.keelmq.broker.replica.replication.PendingCommand;
-import io.keelmq.broker.state.codec.LogEntryBytes.Placed;
 import io.keelmq.broker.state.model.BodyAddress;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Body;
-import io.keelmq.broker.state.model.Command.ByDisk;
-import io.keelmq.broker.state.model.Command.BySize;
-import io.keelmq.broker.state.model.Command.HeldKey;
-import io.keelmq.broker.state.model.Command.RunKey;
-import io.keelmq.broker.state.model.Command.Trim;
 import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.TopicType;
-import io.keelmq.v1.log.LogBody;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.log.LogCommand;
-import io.keelmq.v1.log.LogTrim;
 import io.keelmq.v1.log.RelocateBodies;
+import io.keelmq.v1.log.RelocatedBody;
+import io.keelmq.v1.log.Trim;
 import io.keelmq.v1.log.TrimQueues;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -37,24 +31,22 @@ class RetentionCodecTest {
   private static final ByteBuffer FIRST = ByteBuffer.wrap(new byte[] {2, 7, 8});
   private static final ByteBuffer SECOND = ByteBuffer.wrap(new byte[] {1, 9});
 
-  private static Command.RelocateBodies relocation(int firstPosition, int secondPosition) {
-    return new Command.RelocateBodies(
+  private static LogCommand relocation() {
+    return TestCommands.relocateBodies(
         List.of(
-            new Body(
+            TestCommands.body(
                 new BodyAddress(Long.MAX_VALUE, Integer.MAX_VALUE),
-                firstPosition,
                 3,
-                List.of(new RunKey(5, 1, 7), new RunKey(6, 0, Long.MAX_VALUE)),
+                List.of(TestCommands.runKey(5, 1, 7), TestCommands.runKey(6, 0, Long.MAX_VALUE)),
                 List.of()),
-            new Body(
+            TestCommands.body(
                 new BodyAddress(4, 0),
-                secondPosition,
                 2,
                 List.of(),
-                List.of(new HeldKey(9, new HeldId(4, 0))))));
+                List.of(TestCommands.heldKey(9, new HeldId(4, 0))))));
   }
 
-  private static Command only(LogCommand command) {
+  private static LogCommand only(LogCommand command) {
     ByteBuffer entry = LogEntryBytes.encode(1, List.of(command), List.of());
     return LogEntryBytes.decode(7, entry).commands().get(0).command();
   }
@@ -68,46 +60,48 @@ class RetentionCodecTest {
         LogEntryBytes.encode(
             1,
             List.of(
-                CommandEncoder.encode(Optional.empty(), send),
-                CommandEncoder.encode(Optional.empty(), relocation(0, 0)),
-                CommandEncoder.encode(Optional.empty(), send)),
+                LogEntryBytes.logged(Optional.empty(), send),
+                LogEntryBytes.logged(Optional.empty(), relocation()),
+                LogEntryBytes.logged(Optional.empty(), send)),
             List.of(sent, FIRST, SECOND, sent));
 
-    List<Placed> read = LogEntryBytes.decode(7, entry).commands();
+    List<PlacedCommand> read = LogEntryBytes.decode(7, entry).commands();
     int payload = entry.limit() - 9;
-    assertEquals(relocation(payload + 2, payload + 5), read.get(1).command());
+    assertEquals(relocation(), read.get(1).command());
+    assertEquals(List.of(payload + 2, payload + 5), read.get(1).bodyPositions());
     byte[] copy = new byte[3];
     entry.get(payload + 2, copy);
     assertArrayEquals(FIRST.array(), copy);
-    var last = (Command.SendMessages) read.get(2).command();
-    assertEquals(payload + 7, last.runs().get(0).position());
+
+    assertEquals(payload + 7, read.get(2).runs().get(0).position());
   }
 
   @Test
   void trimsAndSizesOfTopicsComeBackAsTheyWere() {
-    for (Command command :
+    for (LogCommand command :
         List.of(
-            new Command.TrimQueues(
+            TestCommands.trimQueues(
                 List.of(
-                    new Trim(1, 2, Long.MAX_VALUE, new BySize(1L << 40)),
-                    new Trim(1, 0, 0, new ByDisk(0)))),
-            new Command.CreateTopic("t", TopicType.NORMAL, 1, 5, 6),
-            new Command.AlterTopic(
+                    TestCommands.trim(1, 2, Long.MAX_VALUE, TestCommands.bySize(1L << 40)),
+                    TestCommands.trim(1, 0, 0, TestCommands.byDisk(0)))),
+            TestCommands.createTopic("t", TopicType.NORMAL, 1, 5, 6),
+            TestCommands.alterTopic(
                 "t", OptionalInt.empty(), OptionalLong.empty(), OptionalLong.of(0)),
-            new Command.AlterTopic(
+            TestCommands.alterTopic(
                 "t", OptionalInt.of(1), OptionalLong.of(2), OptionalLong.of(3)))) {
-      assertEquals(command, only(CommandEncoder.encode(Optional.empty(), command)));
+      assertEquals(command, only(LogEntryBytes.logged(Optional.empty(), command)));
     }
   }
 
   @Test
   void aTopicWithoutASizeIsWrittenAsBeforeThereWereAny() {
     LogCommand create =
-        CommandEncoder.encode(
-            Optional.empty(), new Command.CreateTopic("t", TopicType.NORMAL, 1, 5));
+        LogEntryBytes.logged(
+            Optional.empty(), TestCommands.createTopic("t", TopicType.NORMAL, 1, 5));
     LogCommand alter =
-        CommandEncoder.encode(
-            Optional.empty(), new Command.AlterTopic("t", OptionalInt.of(1), OptionalLong.empty()));
+        LogEntryBytes.logged(
+            Optional.empty(),
+            TestCommands.alterTopic("t", OptionalInt.of(1), OptionalLong.empty()));
 
     assertFalse(create.getPutTopic().hasRetentionBytes());
     assertFalse(alter.getPutTopic().hasRetentionBytes());
@@ -118,30 +112,30 @@ class RetentionCodecTest {
     var negative =
         LogCommand.newBuilder()
             .setRelocateBodies(
-                RelocateBodies.newBuilder().addBodies(LogBody.newBuilder().setRecordBytes(-1)))
+                RelocateBodies.newBuilder()
+                    .addBodies(RelocatedBody.newBuilder().setRecordBytes(-1)))
             .build();
     assertThrows(UnreadableEntryException.class, () -> only(negative));
     var tooFew =
         LogCommand.newBuilder()
             .setRelocateBodies(
-                RelocateBodies.newBuilder().addBodies(LogBody.newBuilder().setRecordBytes(1)))
+                RelocateBodies.newBuilder().addBodies(RelocatedBody.newBuilder().setRecordBytes(1)))
             .build();
     assertThrows(UnreadableEntryException.class, () -> only(tooFew));
     var noReason =
         LogCommand.newBuilder()
-            .setTrimQueues(TrimQueues.newBuilder().addTrims(LogTrim.newBuilder().setTopicId(1)))
+            .setTrimQueues(TrimQueues.newBuilder().addTrims(Trim.newBuilder().setTopicId(1)))
             .build();
     assertThrows(UnreadableEntryException.class, () -> only(noReason));
   }
 
   @Test
   void aProposalHasTheBytesThatItsBodiesReport() {
-    var fits =
-        new Proposal(Optional.empty(), relocation(0, 0), List.of(FIRST, SECOND), outcome -> {});
+    var fits = new Proposal(Optional.empty(), relocation(), List.of(FIRST, SECOND), outcome -> {});
     assertEquals(5, fits.recordBytes());
     new PendingCommand(fits);
 
-    var lacks = new Proposal(Optional.empty(), relocation(0, 0), List.of(FIRST), outcome -> {});
+    var lacks = new Proposal(Optional.empty(), relocation(), List.of(FIRST), outcome -> {});
     assertThrows(IllegalArgumentException.class, () -> new PendingCommand(lacks));
   }
 }

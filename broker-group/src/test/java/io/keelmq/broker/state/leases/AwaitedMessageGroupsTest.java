@@ -3,7 +3,6 @@ package io.keelmq.broker.state.leases;
 import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.QueueOrder;
@@ -12,6 +11,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
@@ -29,7 +29,7 @@ class AwaitedMessageGroupsTest {
   }
 
   private Reply await(int generation, List<Long> hashes) {
-    return queue.apply(new Command.AwaitMessageGroups(at(), generation, hashes));
+    return queue.apply(TestCommands.awaitMessageGroups(at(), generation, hashes));
   }
 
   private Optional<List<Long>> awaited() {

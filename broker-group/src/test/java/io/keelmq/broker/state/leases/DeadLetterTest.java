@@ -4,9 +4,7 @@ import static io.keelmq.broker.state.testing.StateScript.expect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.FromCursor;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
@@ -18,6 +16,7 @@ import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LeaseScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -115,14 +114,14 @@ class DeadLetterTest {
     story.deadLetter(story.grantTo(1).get(0).id());
     var script = story.script;
     script.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "undertaker", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 1, false)));
-    script.apply(new Command.SubscribeGroup("undertaker", "%DLQ%billing"));
+    script.apply(TestCommands.subscribeGroup("undertaker", "%DLQ%billing"));
     var leased =
         expect(
             Reply.Leased.class,
             script.apply(
-                new Command.GrantLeases(
+                TestCommands.grantLeases(
                     "undertaker",
                     "%DLQ%billing",
                     0,
@@ -130,10 +129,12 @@ class DeadLetterTest {
                     "c",
                     "",
                     1_000,
-                    List.of(new FromCursor(0, 1, List.of(new Candidates(0, OffsetSet.of(0))))))));
+                    List.of(
+                        TestCommands.fromCursor(
+                            0, 1, List.of(Commands.candidates(0, OffsetSet.of(0))))))));
     assertEquals(1, leased.leases().size());
 
-    script.at(1_000).apply(new Command.AdvanceTime());
+    script.at(1_000).apply(TestCommands.advanceTime());
 
     assertEquals(Optional.empty(), script.view.topic("%DLQ%undertaker"));
     assertEquals(1, script.view.deadLettersDropped());
@@ -145,7 +146,7 @@ class DeadLetterTest {
   @Test
   void messagesThatAreGoneAreNotDeadLetteredAndNotLeased() {
     var script = story.script;
-    script.apply(new Command.AlterTopic("orders", OptionalInt.empty(), OptionalLong.of(10_000)));
+    script.apply(TestCommands.alterTopic("orders", OptionalInt.empty(), OptionalLong.of(10_000)));
     story.at(0).sendPlain(3);
     var lease = story.grantTo(2).get(0);
     story.at(15_000).advanceTime();

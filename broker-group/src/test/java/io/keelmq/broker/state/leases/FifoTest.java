@@ -3,10 +3,7 @@ package io.keelmq.broker.state.leases;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.FromCursor;
-import io.keelmq.broker.state.model.Command.FromReady;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
@@ -16,6 +13,7 @@ import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.LeaseScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -266,17 +264,19 @@ class FifoTest {
     story.release(lease.id());
     LeaseId ready = story.ready().get(0).id();
 
-    var behind = new Candidates(A, OffsetSet.of(1, 2));
-    assertEquals(List.of(), story.grant(new FromReady(ready, List.of(behind), OffsetSet.EMPTY)));
+    var behind = Commands.candidates(A, OffsetSet.of(1, 2));
+    assertEquals(
+        List.of(), story.grant(TestCommands.fromReady(ready, List.of(behind), OffsetSet.EMPTY)));
     assertEquals(
         List.of(),
         story.grant(
-            new FromReady(
-                ready, List.of(new Candidates(B, OffsetSet.range(0, 4))), OffsetSet.EMPTY)),
+            TestCommands.fromReady(
+                ready, List.of(Commands.candidates(B, OffsetSet.range(0, 4))), OffsetSet.EMPTY)),
         "of another message group");
     var leases =
         story.grant(
-            new FromReady(ready, List.of(new Candidates(A, OffsetSet.of(1, 3))), OffsetSet.of(0)));
+            TestCommands.fromReady(
+                ready, List.of(Commands.candidates(A, OffsetSet.of(1, 3))), OffsetSet.of(0)));
 
     assertEquals(OffsetSet.of(1), leases.get(0).offsets(), "0 is filtered, 2 was left out");
     assertEquals(new Cursor(0, 4, 1, 1, 0, 2), story.cursor());
@@ -300,11 +300,13 @@ class FifoTest {
 
     var leases =
         story.grant(
-            new FromCursor(
+            TestCommands.fromCursor(
                 0,
                 2,
-                List.of(new Candidates(A, OffsetSet.of(0)), new Candidates(A, OffsetSet.of(0, 1)))),
-            new FromCursor(2, 3, List.of(new Candidates(A, OffsetSet.of(2)))));
+                List.of(
+                    Commands.candidates(A, OffsetSet.of(0)),
+                    Commands.candidates(A, OffsetSet.of(0, 1)))),
+            TestCommands.fromCursor(2, 3, List.of(Commands.candidates(A, OffsetSet.of(2)))));
 
     assertEquals(List.of(OffsetSet.of(0)), leases.stream().map(Reply.Lease::offsets).toList());
     assertEquals(2, story.cursor().blocked());
@@ -313,7 +315,7 @@ class FifoTest {
   @Test
   void retentionDropsBlockedMessages() {
     story.script.apply(
-        new Command.AlterTopic("orders", OptionalInt.empty(), OptionalLong.of(20_000)));
+        TestCommands.alterTopic("orders", OptionalInt.empty(), OptionalLong.of(20_000)));
     story.at(0).send(A, A);
     var lease = story.grantFrom(0, 1).get(0);
     story.grantTo(2);

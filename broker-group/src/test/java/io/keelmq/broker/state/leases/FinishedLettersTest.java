@@ -6,10 +6,7 @@ import static io.keelmq.broker.state.testing.StateScript.expect;
 import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
@@ -20,6 +17,8 @@ import io.keelmq.broker.state.model.StateRecords.Failure;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -32,10 +31,10 @@ class FinishedLettersTest {
     story.sendPlain(1);
     story.nack(story.grantTo(1).get(0).id(), 0);
     var last =
-        new Settlement(
-            SettlementKind.NACK, story.grantReady().get(0).id(), OffsetSet.EMPTY, 0, "no card");
+        TestCommands.settlement(
+            SettleLeases.Kind.NACK, story.grantReady().get(0).id(), OffsetSet.EMPTY, 0, "no card");
 
-    story.apply(new Command.SettleLeases(GROUP, TOPIC, 0, 0, List.of(last)));
+    story.apply(TestCommands.settleLeases(GROUP, TOPIC, 0, 0, List.of(last)));
 
     assertEquals(
         new Failure(DeadLetterReason.FAILED, 2, "no card"),
@@ -95,8 +94,8 @@ class FinishedLettersTest {
   void aLetterWhoseMessageIsGoneStaysOpen() {
     fail(0, 0);
     story.apply(
-        new Command.TrimQueues(
-            List.of(new Command.Trim(story.topicId(), 0, 1, new Command.ByPurge()))));
+        TestCommands.trimQueues(
+            List.of(TestCommands.trim(story.topicId(), 0, 1, TestCommands.byPurge()))));
 
     finish(true, 0, 1);
 
@@ -114,8 +113,8 @@ class FinishedLettersTest {
     expect(
         Reply.Done.class,
         story.apply(
-            new Command.FinishDeadLetters(
-                GROUP, 0, List.of(new Candidates(7, OffsetSet.of(0))), true)));
+            TestCommands.finishDeadLetters(
+                GROUP, 0, List.of(Commands.candidates(7, OffsetSet.of(0))), true)));
     assertEquals(List.of(), story.ready());
     story.ack(later.id());
 
@@ -128,11 +127,11 @@ class FinishedLettersTest {
   @Test
   void refusesMoreLettersThanOneCommandMayFinish() {
     fail(0);
-    var many = new Candidates(0, OffsetSet.range(0, Limits.MAX_FINISHED_AT_ONCE + 1));
+    var many = Commands.candidates(0, OffsetSet.range(0, Limits.MAX_FINISHED_AT_ONCE + 1));
 
     expectRejected(
         Rejection.INVALID,
-        story.apply(new Command.FinishDeadLetters(GROUP, 0, List.of(many), false)));
+        story.apply(TestCommands.finishDeadLetters(GROUP, 0, List.of(many), false)));
     assertOpen(0, OffsetSet.EMPTY);
   }
 
@@ -145,8 +144,8 @@ class FinishedLettersTest {
     expect(
         Reply.Done.class,
         story.apply(
-            new Command.FinishDeadLetters(
-                GROUP, 0, List.of(new Candidates(0, OffsetSet.of(offsets))), redeliver)));
+            TestCommands.finishDeadLetters(
+                GROUP, 0, List.of(Commands.candidates(0, OffsetSet.of(offsets))), redeliver)));
   }
 
   private void assertOpen(long firstOffset, OffsetSet except) {

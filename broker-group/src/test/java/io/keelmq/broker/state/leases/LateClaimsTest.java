@@ -3,8 +3,6 @@ package io.keelmq.broker.state.leases;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Feature;
@@ -18,6 +16,9 @@ import io.keelmq.broker.state.model.StateRecords.Waiting;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.Waits;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -145,20 +146,23 @@ class LateClaimsTest {
   /** Moves the cursor to the end, for a filter that wants only these messages. */
   private List<Reply.Lease> passAllBut(OffsetSet wanted) {
     long from = queue.cursor().nextOffset();
-    return queue.grant(new Command.FromCursor(from, queue.end(), queue.candidates(wanted)));
+    return queue.grant(TestCommands.fromCursor(from, queue.end(), queue.candidates(wanted)));
   }
 
   /** Adds a filter that wants all messages, and compares the unclaimed ones with it. */
   private void claimAll() {
     var all = List.of(new FilterText(FilterText.Kind.TAG, "*"));
     queue.apply(
-        new Command.UpdateFilters(LeaseScript.GROUP, LeaseScript.TOPIC, all, List.of(), List.of()));
+        TestCommands.updateFilters(
+            LeaseScript.GROUP, LeaseScript.TOPIC, all, List.of(), List.of()));
     for (Batch batch : waiting()) {
-      var waits = new ArrayList<Command.Waits>();
+      var waits = new ArrayList<Waits>();
       for (Candidates some : queue.candidates(batch.offsets())) {
-        waits.add(new Command.Waits(some.messageGroupHash(), some.offsets(), List.of(1)));
+        waits.add(
+            TestCommands.waits(
+                some.getMessageGroupHash(), OffsetSet.of(some.getOffsets()), List.of(1)));
       }
-      queue.grant(new Command.FromReady(batch.id(), List.of(), OffsetSet.EMPTY, waits));
+      queue.grant(TestCommands.fromReady(batch.id(), List.of(), OffsetSet.EMPTY, waits));
     }
   }
 
@@ -170,7 +174,7 @@ class LateClaimsTest {
       Reply.Lease lease =
           queue
               .grant(
-                  new Command.FromReady(
+                  TestCommands.fromReady(
                       batch.id(), queue.candidates(batch.offsets()), OffsetSet.EMPTY))
               .get(0);
       lease.offsets().forEach(consumed::add);

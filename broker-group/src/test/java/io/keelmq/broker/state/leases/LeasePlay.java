@@ -3,14 +3,7 @@ package io.keelmq.broker.state.leases;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.FromCursor;
-import io.keelmq.broker.state.model.Command.FromReady;
-import io.keelmq.broker.state.model.Command.GrantLeases;
-import io.keelmq.broker.state.model.Command.QueueOffset;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.LeaseId;
@@ -26,6 +19,10 @@ import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -80,7 +77,7 @@ final class LeasePlay {
       createTopic(topic);
     }
     for (String group : GROUPS) {
-      script.apply(new Command.CreateConsumerGroup(group, SETTINGS.get(group)));
+      script.apply(TestCommands.createConsumerGroup(group, SETTINGS.get(group)));
     }
   }
 
@@ -122,7 +119,8 @@ final class LeasePlay {
       seek(topic, group);
     } else if (dice < 97) {
       script.apply(
-          new Command.AlterTopic("a", OptionalInt.of(2 + random.nextInt(2)), OptionalLong.empty()));
+          TestCommands.alterTopic(
+              "a", OptionalInt.of(2 + random.nextInt(2)), OptionalLong.empty()));
     } else if (random.nextInt(6) == 0) {
       delete(topic, group);
     }
@@ -139,7 +137,7 @@ final class LeasePlay {
   }
 
   private void subscribe(String topic, String group) {
-    StateScript.expect(Reply.Done.class, script.apply(new Command.SubscribeGroup(group, topic)));
+    StateScript.expect(Reply.Done.class, script.apply(TestCommands.subscribeGroup(group, topic)));
     subscribed(topic, group);
   }
 
@@ -173,7 +171,7 @@ final class LeasePlay {
     Optional<NaiveLeases> model = model(topic, group, queue);
     long next = model.map(known -> known.next).orElse(0L);
     int generation = model.map(known -> known.generation).orElse(0);
-    var grants = new ArrayList<Command.Grant>();
+    var grants = new ArrayList<GrantLeases.Grant>();
     long from =
         switch (random.nextInt(12)) {
           case 0, 1 -> Math.max(0, next - random.nextInt(5));
@@ -182,15 +180,15 @@ final class LeasePlay {
         };
     for (int i = random.nextInt(3); i >= 0; i--) {
       if (random.nextInt(3) > 0) {
-        FromCursor grant = fromCursor(topic, group, queue, from);
+        GrantLeases.Grant grant = fromCursor(topic, group, queue, from);
         grants.add(grant);
-        from = grant.toOffset();
+        from = grant.getToOffset();
       } else {
         fromReady(topic, group, queue).ifPresent(grants::add);
       }
     }
     var command =
-        new GrantLeases(
+        TestCommands.grantLeases(
             group,
             topic,
             queue,
@@ -218,12 +216,12 @@ final class LeasePlay {
     }
   }
 
-  private FromCursor fromCursor(String topic, String group, int queue, long from) {
+  private GrantLeases.Grant fromCursor(String topic, String group, int queue, long from) {
     long end = script.view.bounds(topicId(topic), queue).endOffset();
     // Rarely beyond the end, which is invalid.
     long to = Math.min(from + random.nextInt(9), random.nextInt(40) == 0 ? end + 1 : end);
     if (to < from) {
-      return new FromCursor(from, from, List.of());
+      return TestCommands.fromCursor(from, from, List.of());
     }
     var offsets = new ArrayList<Long>();
     for (long offset = from; offset < Math.min(to, end); offset++) {
@@ -236,7 +234,7 @@ final class LeasePlay {
       candidates = new ArrayList<>(candidates);
       candidates.addAll(List.copyOf(candidates));
     }
-    return new FromCursor(from, to, candidates);
+    return TestCommands.fromCursor(from, to, candidates);
   }
 
   private List<Candidates> candidates(String topic, String group, int queue, List<Long> offsets) {
@@ -246,20 +244,20 @@ final class LeasePlay {
       byHash.merge(hash, OffsetSet.of(offset), OffsetSet::plus);
     }
     return byHash.entrySet().stream()
-        .map(entry -> new Candidates(entry.getKey(), entry.getValue()))
+        .map(entry -> Commands.candidates(entry.getKey(), entry.getValue()))
         .toList();
   }
 
-  private Optional<Command.Grant> fromReady(String topic, String group, int queue) {
+  private Optional<GrantLeases.Grant> fromReady(String topic, String group, int queue) {
     List<Batch> ready =
         script.view.ready(groupId(group), topicId(topic), queue, 0, 1 + random.nextInt(5));
     if (ready.isEmpty() || random.nextInt(8) == 0) {
       return names.isEmpty()
           ? Optional.empty()
           : Optional.of(
-              new FromReady(
+              TestCommands.fromReady(
                   names.get(random.nextInt(names.size())),
-                  List.of(new Candidates(0, OffsetSet.range(random.nextInt(50), 9))),
+                  List.of(Commands.candidates(0, OffsetSet.range(random.nextInt(50), 9))),
                   OffsetSet.EMPTY));
     }
     Batch batch = ready.get(random.nextInt(ready.size()));
@@ -280,13 +278,13 @@ final class LeasePlay {
       wanted.subList(1 + random.nextInt(wanted.size() - 1), wanted.size()).clear();
     }
     return Optional.of(
-        new FromReady(batch.id(), candidates(topic, group, queue, wanted), done.build()));
+        TestCommands.fromReady(batch.id(), candidates(topic, group, queue, wanted), done.build()));
   }
 
   private void settle(String topic, String group) {
     int queue = random.nextInt(queues(topic));
     Optional<NaiveLeases> model = model(topic, group, queue);
-    var settlements = new ArrayList<Settlement>();
+    var settlements = new ArrayList<SettleLeases.Settlement>();
     for (int i = random.nextInt(4); i >= 0; i--) {
       settlements.add(settlement(topic, group, queue));
     }
@@ -296,7 +294,7 @@ final class LeasePlay {
         StateScript.expect(
             Reply.Settled.class,
             script.apply(
-                new Command.SettleLeases(
+                TestCommands.settleLeases(
                     group, topic, queue, current ? generation : generation + 1, settlements)));
     for (int i = 0; i < settlements.size(); i++) {
       Reply.SettledPart part = reply.parts().get(i);
@@ -306,14 +304,14 @@ final class LeasePlay {
         assertEquals(0, part.messages());
       }
       part.lease().ifPresent(names::add);
-      count(part.messages() > 0 ? settlements.get(i).kind().name() : "settled nothing");
+      count(part.messages() > 0 ? settlements.get(i).getKind().name() : "settled nothing");
     }
   }
 
-  private Settlement settlement(String topic, String group, int queue) {
-    var kinds = LeaseScript.FIRST_SETTLEMENTS.toArray(SettlementKind[]::new);
-    SettlementKind kind =
-        random.nextInt(3) == 0 ? SettlementKind.ACK : kinds[random.nextInt(kinds.length)];
+  private SettleLeases.Settlement settlement(String topic, String group, int queue) {
+    var kinds = LeaseScript.FIRST_SETTLEMENTS.toArray(SettleLeases.Kind[]::new);
+    SettleLeases.Kind kind =
+        random.nextInt(3) == 0 ? SettleLeases.Kind.ACK : kinds[random.nextInt(kinds.length)];
     long wait =
         switch (kind) {
           case NACK -> random.nextBoolean() ? 0 : random.nextInt(5_000);
@@ -326,7 +324,7 @@ final class LeasePlay {
           names.isEmpty() || random.nextBoolean()
               ? new LeaseId(random.nextInt(100) - 3, 500 + random.nextInt(3))
               : names.get(random.nextInt(names.size()));
-      return new Settlement(kind, any, OffsetSet.range(random.nextInt(90), 5), wait);
+      return TestCommands.settlement(kind, any, OffsetSet.range(random.nextInt(90), 5), wait);
     }
     LeaseBatch batch = of.batches.get(random.nextInt(of.batches.size()));
     OffsetSet offsets = OffsetSet.EMPTY;
@@ -336,7 +334,7 @@ final class LeasePlay {
       long first = random.nextBoolean() ? batch.offsets().first() : batch.offsets().last();
       offsets = OffsetSet.range(first, 1 + random.nextInt(3));
     }
-    return new Settlement(kind, batch.id(), offsets, wait);
+    return TestCommands.settlement(kind, batch.id(), offsets, wait);
   }
 
   private void seek(String topic, String group) {
@@ -347,7 +345,8 @@ final class LeasePlay {
     assertEquals(
         new Reply.Epoch(epoch + 1),
         script.apply(
-            new Command.SeekOffsets(group, topic, List.of(new QueueOffset(queue, target)))));
+            TestCommands.seekOffsets(
+                group, topic, List.of(TestCommands.queueOffset(queue, target)))));
     model(topic, group, queue).orElseThrow().seek(target);
     count("seek");
   }
@@ -355,13 +354,13 @@ final class LeasePlay {
   private void delete(String topic, String group) {
     count("delete");
     if (random.nextBoolean()) {
-      script.apply(new Command.DeleteTopic(topic));
+      script.apply(TestCommands.deleteTopic(topic));
       createTopic(topic);
       models.keySet().removeIf(key -> key.startsWith(topic + " "));
       hashes.keySet().removeIf(key -> key.startsWith(topic));
     } else {
-      script.apply(new Command.DeleteConsumerGroup(group));
-      script.apply(new Command.CreateConsumerGroup(group, SETTINGS.get(group)));
+      script.apply(TestCommands.deleteConsumerGroup(group));
+      script.apply(TestCommands.createConsumerGroup(group, SETTINGS.get(group)));
       models.keySet().removeIf(key -> key.endsWith(" " + group));
     }
   }
@@ -370,7 +369,7 @@ final class LeasePlay {
     int steps = 0;
     while (script.view.nextDueMillis().orElse(Long.MAX_VALUE) <= script.nowMillis()) {
       int before = script.tables.changes();
-      script.apply(new Command.AdvanceTime());
+      script.apply(TestCommands.advanceTime());
       assertTrue(script.tables.changes() - before <= 1_000, "a step is bounded");
       assertTrue(++steps < 200, "what is due comes to an end");
     }

@@ -5,13 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.FromCursor;
-import io.keelmq.broker.state.model.Command.FromReady;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LeaseId;
@@ -24,6 +19,10 @@ import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -220,9 +219,9 @@ class LeaseTest {
         1,
         story
             .grant(
-                new FromReady(
+                TestCommands.fromReady(
                     story.ready().get(2).id(),
-                    List.of(new Candidates(0, OffsetSet.of(2_050))),
+                    List.of(Commands.candidates(0, OffsetSet.of(2_050))),
                     OffsetSet.range(2_100, 400)))
             .get(0)
             .attempt());
@@ -245,7 +244,10 @@ class LeaseTest {
     story.sendPlain(10);
 
     var lease =
-        story.grant(new FromCursor(0, 10, List.of(new Candidates(7, OffsetSet.of(2, 5))))).get(0);
+        story
+            .grant(
+                TestCommands.fromCursor(0, 10, List.of(Commands.candidates(7, OffsetSet.of(2, 5)))))
+            .get(0);
 
     assertEquals(OffsetSet.of(2, 5), lease.offsets());
     assertEquals(2, story.ack(lease.id()));
@@ -262,10 +264,10 @@ class LeaseTest {
     for (int from = 0; from < Limits.MAX_BATCHES_PER_QUEUE; from += 100) {
       var candidates = new ArrayList<Candidates>();
       for (int offset = from; offset < from + 100; offset++) {
-        candidates.add(new Candidates(0, OffsetSet.of(offset)));
+        candidates.add(Commands.candidates(0, OffsetSet.of(offset)));
       }
       story
-          .grant(new FromCursor(from, from + 100, candidates))
+          .grant(TestCommands.fromCursor(from, from + 100, candidates))
           .forEach(lease -> names.add(lease.id()));
     }
     assertEquals(Limits.MAX_BATCHES_PER_QUEUE, names.size());
@@ -288,9 +290,9 @@ class LeaseTest {
     for (int i = 0; i < 1_000; i += 100) {
       var candidates = new ArrayList<Candidates>();
       for (int offset = i; offset < i + 100; offset++) {
-        candidates.add(new Candidates(0, OffsetSet.of(offset)));
+        candidates.add(Commands.candidates(0, OffsetSet.of(offset)));
       }
-      story.at(i).grant(new FromCursor(i, i + 100, candidates));
+      story.at(i).grant(TestCommands.fromCursor(i, i + 100, candidates));
     }
     story.at(60_000);
     int steps = 0;
@@ -307,50 +309,56 @@ class LeaseTest {
   @Test
   void rejectsWhatMakesNoSense() {
     story.sendPlain(10);
-    expectRejected(Rejection.INVALID, grant("billing", 1_000, new FromCursor(0, 11, List.of())));
-    expectRejected(Rejection.INVALID, grant("billing", 1_000, new FromCursor(5, 4, List.of())));
-    expectRejected(Rejection.INVALID, grant("billing", 1_000, new FromCursor(-1, 4, List.of())));
+    expectRejected(
+        Rejection.INVALID, grant("billing", 1_000, TestCommands.fromCursor(0, 11, List.of())));
+    expectRejected(
+        Rejection.INVALID, grant("billing", 1_000, TestCommands.fromCursor(5, 4, List.of())));
+    expectRejected(
+        Rejection.INVALID, grant("billing", 1_000, TestCommands.fromCursor(-1, 4, List.of())));
     expectRejected(
         Rejection.INVALID,
         grant(
             "billing",
             1_000,
-            new FromCursor(0, 1, List.of(new Candidates(0, OffsetSet.range(0, 1_025))))));
+            TestCommands.fromCursor(
+                0, 1, List.of(Commands.candidates(0, OffsetSet.range(0, 1_025))))));
     expectRejected(
-        Rejection.ILLEGAL_INVISIBLE_TIME, grant("billing", 999, new FromCursor(0, 1, List.of())));
+        Rejection.ILLEGAL_INVISIBLE_TIME,
+        grant("billing", 999, TestCommands.fromCursor(0, 1, List.of())));
     expectRejected(
-        Rejection.CONSUMER_GROUP_NOT_FOUND, grant("nix", 1_000, new FromCursor(0, 1, List.of())));
-    story.script.apply(new Command.CreateConsumerGroup("reader", ConsumptionKind.OFFSET));
+        Rejection.CONSUMER_GROUP_NOT_FOUND,
+        grant("nix", 1_000, TestCommands.fromCursor(0, 1, List.of())));
+    story.script.apply(TestCommands.createConsumerGroup("reader", ConsumptionKind.OFFSET));
     expectRejected(
         Rejection.CONSUMER_GROUP_KIND_CONFLICT,
-        grant("reader", 1_000, new FromCursor(0, 1, List.of())));
+        grant("reader", 1_000, TestCommands.fromCursor(0, 1, List.of())));
     expectRejected(
         Rejection.QUEUE_NOT_FOUND,
-        story.apply(new Command.SettleLeases("billing", "orders", 1, 0, List.of())));
+        story.apply(TestCommands.settleLeases("billing", "orders", 1, 0, List.of())));
     expectRejected(
         Rejection.ILLEGAL_INVISIBLE_TIME,
         story.apply(
-            new Command.SettleLeases(
+            TestCommands.settleLeases(
                 "billing",
                 "orders",
                 0,
                 0,
                 List.of(
-                    new Settlement(
-                        SettlementKind.EXTEND, new LeaseId(1, 0), OffsetSet.EMPTY, 999)))));
+                    TestCommands.settlement(
+                        SettleLeases.Kind.EXTEND, new LeaseId(1, 0), OffsetSet.EMPTY, 999)))));
     assertEquals(new Cursor(0, 0, 0, 0, 0, 0), story.cursor());
   }
 
-  private Reply grant(String group, long invisibleMillis, Command.Grant grant) {
+  private Reply grant(String group, long invisibleMillis, GrantLeases.Grant grant) {
     return story.apply(
-        new Command.GrantLeases(group, "orders", 0, 0, "c", "", invisibleMillis, List.of(grant)));
+        TestCommands.grantLeases(group, "orders", 0, 0, "c", "", invisibleMillis, List.of(grant)));
   }
 
   @Test
   void aRepeatedCommandGetsItsFirstReply() {
     story.sendPlain(3);
     var command =
-        new Command.GrantLeases(
+        TestCommands.grantLeases(
             "billing",
             "orders",
             0,
@@ -359,26 +367,26 @@ class LeaseTest {
             "",
             1_000,
             List.of(
-                new FromCursor(
+                TestCommands.fromCursor(
                     0,
                     3,
                     List.of(
-                        new Candidates(0, OffsetSet.of(0, 2)),
-                        new Candidates(0, OffsetSet.of(1))))));
+                        Commands.candidates(0, OffsetSet.of(0, 2)),
+                        Commands.candidates(0, OffsetSet.of(1))))));
     Reply first = story.script.apply(new CommandOrigin(4, 1), command);
 
     assertEquals(first, story.script.restart().apply(new CommandOrigin(4, 1), command));
 
     LeaseId id = ((Reply.Leased) first).leases().get(0).id();
     var settle =
-        new Command.SettleLeases(
+        TestCommands.settleLeases(
             "billing",
             "orders",
             0,
             0,
             List.of(
-                new Settlement(SettlementKind.EXTEND, id, OffsetSet.of(2), 1_000),
-                new Settlement(SettlementKind.ACK, id, OffsetSet.EMPTY, 0)));
+                TestCommands.settlement(SettleLeases.Kind.EXTEND, id, OffsetSet.of(2), 1_000),
+                TestCommands.settlement(SettleLeases.Kind.ACK, id, OffsetSet.EMPTY, 0)));
     Reply settled = story.script.apply(new CommandOrigin(4, 2), settle);
     assertEquals(settled, story.script.apply(new CommandOrigin(4, 2), settle));
     assertEquals(2, story.cursor().leased());
@@ -392,7 +400,7 @@ class LeaseTest {
       commands.add(
           new StateScript.FedCommand(
               Optional.empty(),
-              new Command.GrantLeases(
+              TestCommands.grantLeases(
                   "billing",
                   "orders",
                   0,
@@ -400,7 +408,9 @@ class LeaseTest {
                   "c",
                   "",
                   1_000,
-                  List.of(new FromCursor(i, i + 1, List.of(new Candidates(0, OffsetSet.of(i))))))));
+                  List.of(
+                      TestCommands.fromCursor(
+                          i, i + 1, List.of(Commands.candidates(0, OffsetSet.of(i))))))));
     }
 
     var names =

@@ -1,10 +1,10 @@
 package io.keelmq.broker.state.leases;
 
-import static io.keelmq.broker.state.model.Command.SettlementKind.ACK;
-import static io.keelmq.broker.state.model.Command.SettlementKind.NACK;
-import static io.keelmq.broker.state.model.Command.SettlementKind.RELEASE;
-import static io.keelmq.broker.state.model.Command.SettlementKind.SUSPEND;
 import static io.keelmq.broker.state.testing.LiteScript.TOPIC;
+import static io.keelmq.v1.log.SettleLeases.Kind.ACK;
+import static io.keelmq.v1.log.SettleLeases.Kind.NACK;
+import static io.keelmq.v1.log.SettleLeases.Kind.RELEASE;
+import static io.keelmq.v1.log.SettleLeases.Kind.SUSPEND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -14,11 +14,8 @@ import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.state.machine.LiteView;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LiteBinding;
-import io.keelmq.broker.state.model.LiteStart;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
@@ -32,9 +29,13 @@ import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.PassingTables;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.testing.Seeds;
+import io.keelmq.v1.LiteStart;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -110,8 +111,8 @@ class LiteModelTest {
     var replayed = new MapTables();
     script.replay(replayed, 0, random::nextBoolean);
     assertEquals(script.tables.dump(), replayed.dump());
-    script.apply(new Command.DeleteConsumerGroup("shared"));
-    script.apply(new Command.DeleteTopic(TOPIC));
+    script.apply(TestCommands.deleteConsumerGroup("shared"));
+    script.apply(TestCommands.deleteTopic(TOPIC));
     groups.get(0).lite.pass(0);
     assertEquals(0, script.tables.rows(Table.LEASES));
     assertEquals(0, script.view.use(Capacity.LITE_NAMES, 0).used());
@@ -199,7 +200,8 @@ class LiteModelTest {
 
   private void commitAsReader(long offset) {
     script.apply(
-        new Command.CommitOffsets("reader", TOPIC, 0, List.of(new Command.QueueOffset(0, offset))));
+        TestCommands.commitOffsets(
+            "reader", TOPIC, 0, List.of(TestCommands.queueOffset(0, offset))));
     passAsReader(offset, false);
     var reader = new LiteScript(script, "reader");
     assertEquals(missedByReader, script.view.missed(reader.groupId(), reader.topicId()).counts());
@@ -234,7 +236,9 @@ class LiteModelTest {
               client,
               name,
               random.nextInt(4) == 0,
-              new LiteStart(pick(List.of(LiteStart.Kind.values())), random.nextInt(6)));
+              TestCommands.liteStart(
+                  pick(List.copyOf(EnumSet.range(LiteStart.Kind.CONTINUE, LiteStart.Kind.BACK))),
+                  random.nextInt(6)));
       case 4 -> group.remove(client, name);
       case 5, 6, 7, 8, 9 -> group.grant(client, name);
       case 10, 11, 12, 13 ->
@@ -261,9 +265,9 @@ class LiteModelTest {
         script.apply(LiteScript.alterExpiry(expiryMillis));
       }
       default -> {
-        script.apply(new Command.EndSubscription(group.lite.group(), TOPIC));
+        script.apply(TestCommands.endSubscription(group.lite.group(), TOPIC));
         group.startAt(firstOffset);
-        group.renew(pick(CLIENTS), List.of(), List.of(), true, LiteStart.CONTINUE);
+        group.renew(pick(CLIENTS), List.of(), List.of(), true, LiteStart.getDefaultInstance());
       }
     }
   }
@@ -331,17 +335,21 @@ class LiteModelTest {
       }
       if (isTaken) {
         present.clear();
-        seek(name, binding.rewindOnTakeover() ? LiteStart.FIRST : LiteStart.CONTINUE);
+        seek(
+            name,
+            binding.rewindOnTakeover()
+                ? TestCommands.liteStart(LiteStart.Kind.FIRST, 0)
+                : LiteStart.getDefaultInstance());
       }
       present.add(client);
-      seek(name, restores ? LiteStart.CONTINUE : start);
+      seek(name, restores ? LiteStart.getDefaultInstance() : start);
     }
 
     void remove(String client, String name) {
       boolean restores = random.nextBoolean();
-      renew(client, List.of(), List.of(name), restores, LiteStart.CONTINUE);
+      renew(client, List.of(), List.of(name), restores, LiteStart.getDefaultInstance());
       if (subscribers.get(name).remove(client) && !restores && binding.rewindOnUnsubscribe()) {
-        seek(name, LiteStart.FIRST);
+        seek(name, TestCommands.liteStart(LiteStart.Kind.FIRST, 0));
       }
     }
 
@@ -364,12 +372,13 @@ class LiteModelTest {
       int end = names.get(name).offsets.size();
       committed.put(
           name,
-          switch (start.kind()) {
+          switch (start.getKind()) {
             case CONTINUE -> before;
             case FIRST -> 0;
             case END -> end;
-            case OFFSET -> Math.min(end, (int) start.value());
-            case BACK -> before - (int) start.value();
+            case OFFSET -> Math.min(end, (int) start.getValue());
+            case BACK -> before - (int) start.getValue();
+            case UNRECOGNIZED -> throw new AssertionError(start);
           });
       if (committed(name) != before) {
         leases.remove(name);
@@ -395,7 +404,7 @@ class LiteModelTest {
     }
 
     /** Settles the first message of the lease. */
-    void settle(String name, SettlementKind kind) {
+    void settle(String name, SettleLeases.Kind kind) {
       Reply.Lease lease = leases.remove(name);
       if (lease == null) {
         return;
@@ -443,7 +452,7 @@ class LiteModelTest {
 
     void consumeAll() {
       for (String name : NAMES) {
-        add("last", name, false, LiteStart.CONTINUE);
+        add("last", name, false, LiteStart.getDefaultInstance());
         for (int left = open(name).size() + 9; left > 0; left--) {
           grant("last", name);
           settle(name, ACK);

@@ -9,15 +9,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.LiteView;
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LiteBinding;
-import io.keelmq.broker.state.model.LiteStart;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
@@ -26,6 +24,10 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.LiteStart;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -51,10 +53,10 @@ class LiteTest {
       Reply.Lease lease = grant("a");
       assertEquals(round == 0 ? OffsetSet.of(0, 1, 2) : OffsetSet.of(1, 2), lease.offsets());
       assertEquals(1, lease.attempt());
-      assertEquals(1, lite.settle(SettlementKind.SUSPEND, lease, 50, 2));
-      assertEquals(1, lite.settle(SettlementKind.SUSPEND, lease, 50, 1));
-      lite.settle(SettlementKind.ACK, lease, 0, 0);
-      assertEquals(0, lite.settle(SettlementKind.EXTEND, lease, 40_000), "a late renewal");
+      assertEquals(1, lite.settle(SettleLeases.Kind.SUSPEND, lease, 50, 2));
+      assertEquals(1, lite.settle(SettleLeases.Kind.SUSPEND, lease, 50, 1));
+      lite.settle(SettleLeases.Kind.ACK, lease, 0, 0);
+      assertEquals(0, lite.settle(SettleLeases.Kind.EXTEND, lease, 40_000), "a late renewal");
       lite.pass(49);
       assertEquals(Optional.empty(), lite.grant("c", "a", 9));
       assertEquals(round == 0, lite.grant("c", "b", 9).isPresent());
@@ -66,19 +68,19 @@ class LiteTest {
   void aDeadLetterFreesItsNameAndCanBeDeliveredAgain() {
     lite.add("c", "a");
     lite.send("a", "a");
-    lite.settle(SettlementKind.NACK, grant("a"), 0);
-    lite.settle(SettlementKind.NACK, grant("a"), 0);
+    lite.settle(SettleLeases.Kind.NACK, grant("a"), 0);
+    lite.settle(SettleLeases.Kind.NACK, grant("a"), 0);
     Reply.Lease second = grant("a");
     assertEquals(OffsetSet.of(1), second.offsets());
     assertEquals(1, lite.lag().lag());
 
     script.apply(
-        new Command.FinishDeadLetters(
-            "g", 0, List.of(new Command.Candidates(4711, OffsetSet.of(0))), true));
+        TestCommands.finishDeadLetters(
+            "g", 0, List.of(Commands.candidates(4711, OffsetSet.of(0))), true));
 
     assertEquals(0, lite.lag().progress().committedOffset());
     assertEquals(Optional.empty(), lite.grant("c", "a", 9));
-    lite.settle(SettlementKind.ACK, second, 0);
+    lite.settle(SettleLeases.Kind.ACK, second, 0);
     assertEquals(OffsetSet.of(0), grant("a").offsets());
   }
 
@@ -91,17 +93,16 @@ class LiteTest {
     for (OffsetSet wrong : List.of(OffsetSet.of(2), OffsetSet.of(0, 1), OffsetSet.EMPTY)) {
       assertEquals(
           Optional.empty(),
-          lite.grant("c", new Command.FromNames(List.of(new Command.Candidates(id, wrong)))));
+          lite.grant("c", TestCommands.fromNames(List.of(Commands.candidates(id, wrong)))));
     }
-    var right = List.of(new Command.Candidates(id, OffsetSet.of(0)));
-    assertEquals(Optional.empty(), lite.grant("c", new Command.FromCursor(0, 3, right)));
-    Reply.Lease lease = lite.grant("c", new Command.FromNames(right)).orElseThrow();
+    var right = List.of(Commands.candidates(id, OffsetSet.of(0)));
+    assertEquals(Optional.empty(), lite.grant("c", TestCommands.fromCursor(0, 3, right)));
+    Reply.Lease lease = lite.grant("c", TestCommands.fromNames(right)).orElseThrow();
     assertEquals(
         Optional.empty(),
-        lite.grant(
-            "c", new Command.FromNames(List.of(new Command.Candidates(id, OffsetSet.of(2))))));
-    lite.settle(SettlementKind.ACK, lease, 0);
-    assertEquals(Optional.empty(), lite.grant("c", new Command.FromNames(right)));
+        lite.grant("c", TestCommands.fromNames(List.of(Commands.candidates(id, OffsetSet.of(2))))));
+    lite.settle(SettleLeases.Kind.ACK, lease, 0);
+    assertEquals(Optional.empty(), lite.grant("c", TestCommands.fromNames(right)));
   }
 
   @Test
@@ -117,8 +118,8 @@ class LiteTest {
 
   @Test
   void refusesWhatExceedsALimit() {
-    script.apply(new Command.SetLimits("lite-names", 2));
-    script.apply(new Command.SetLimits("lite-subscriptions", 3));
+    script.apply(TestCommands.setLimits("lite-names", 2));
+    script.apply(TestCommands.setLimits("lite-subscriptions", 3));
     script.apply(LiteScript.rebind("g", new LiteBinding(TOPIC, false, false, 2, false, false)));
     lite.send("a");
     lite.add("c", "a", "b");
@@ -147,7 +148,7 @@ class LiteTest {
 
     expectRejected(Rejection.TOO_MANY_LITE_SUBSCRIPTIONS, lite.add("c", "a").reply());
     expectRejected(Rejection.TOO_MANY_LITE_SUBSCRIPTIONS, last.add("c", "a").reply());
-    script.apply(new Command.DeleteConsumerGroup("g1"));
+    script.apply(TestCommands.deleteConsumerGroup("g1"));
     expect(Reply.Done.class, last.add("c", "a").reply());
     lite.pass(Limits.LITE_CLIENT_MILLIS);
     assertEquals(0, script.view.use(Capacity.LITE_SUBSCRIPTIONS, 0).used());
@@ -175,7 +176,8 @@ class LiteTest {
 
   private void convert(ConsumerGroupSettings settings) {
     expect(
-        Reply.Done.class, script.apply(new Command.ConvertConsumerGroup("g", settings, List.of())));
+        Reply.Done.class,
+        script.apply(TestCommands.convertConsumerGroup("g", settings, List.of())));
   }
 
   private void assertLagFollowsExpiry() {
@@ -198,7 +200,7 @@ class LiteTest {
     expectRejected(
         Rejection.CONSUMER_GROUP_KIND_CONFLICT,
         script.apply(
-            new Command.GrantLeases(
+            TestCommands.grantLeases(
                 "g",
                 TOPIC,
                 0,
@@ -217,27 +219,27 @@ class LiteTest {
     expectRejected(Rejection.TOPIC_CHANGED, script.apply(StateScript.byId("c", TOPIC, 0, "m")));
     expectRejected(
         Rejection.INVALID,
-        script.apply(new Command.AlterTopic(TOPIC, OptionalInt.of(2), OptionalLong.empty())));
+        script.apply(TestCommands.alterTopic(TOPIC, OptionalInt.of(2), OptionalLong.empty())));
     expectRejected(Rejection.INVALID, script.apply(LiteScript.alterExpiry(-1)));
     expectRejected(
-        Rejection.INVALID, script.apply(new Command.CreateTopic("%DLQ%g", TopicType.LITE, 1, 0)));
+        Rejection.INVALID, script.apply(TestCommands.createTopic("%DLQ%g", TopicType.LITE, 1, 0)));
     expectRejected(
         Rejection.NOT_CONVERTIBLE,
         script.apply(LiteScript.rebind("g", new LiteBinding(TOPIC, false, true, 9, false, false))));
     expectRejected(
         Rejection.INVALID,
         script.apply(
-            new Command.PlaceTopic(
+            TestCommands.placeTopic(
                 TOPIC,
                 TopicType.LITE,
                 0,
                 0,
                 Spread.ofWhole("g0", 1),
-                OptionalLong.of(Command.PlaceTopic.WHOLE))));
+                OptionalLong.of(Commands.WHOLE))));
     expectRejected(
-        Rejection.INVALID, script.apply(new Command.ImportRetries("g", TOPIC, 0, List.of())));
+        Rejection.INVALID, script.apply(TestCommands.importRetries("g", TOPIC, 0, List.of())));
     expectRejected(
-        Rejection.INVALID, script.apply(new Command.ImportOffsets("g", TOPIC, List.of())));
+        Rejection.INVALID, script.apply(TestCommands.importOffsets("g", TOPIC, List.of())));
     assertEquals(0, lite.view().nameCount());
   }
 
@@ -245,22 +247,22 @@ class LiteTest {
   void needsItsFeatureLevel() {
     StateScript older = new StateScript().raisedTo(5);
     var suspend =
-        new Command.Settlement(SettlementKind.SUSPEND, new LeaseId(1, 0), OffsetSet.EMPTY, 50);
+        TestCommands.settlement(SettleLeases.Kind.SUSPEND, new LeaseId(1, 0), OffsetSet.EMPTY, 50);
 
-    for (Command command :
+    for (LogCommand command :
         List.of(
             LiteScript.createTopic(0, 0),
             LiteScript.alterExpiry(0),
             LiteScript.createGroup("g", LiteBinding.to(TOPIC), 2),
             LiteScript.rebind("g", LiteBinding.to(TOPIC)),
-            new Command.SettleLeases("g", TOPIC, 0, 0, List.of(suspend)))) {
+            TestCommands.settleLeases("g", TOPIC, 0, 0, List.of(suspend)))) {
       expectRejected(Rejection.FEATURE_LEVEL, older.apply(command));
     }
   }
 
   @Test
   void retentionReportsWhatWasNotConsumed() {
-    script.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(10_000)));
+    script.apply(TestCommands.alterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(10_000)));
     lite.add("c", "a");
     lite.send("a", "b");
     lite.pass(8_000);
@@ -277,13 +279,14 @@ class LiteTest {
 
   @Test
   void aNameKeepsCountingWithoutMessagesUntilItExpires() {
-    script.apply(new Command.AlterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(10_000)));
+    script.apply(TestCommands.alterTopic(TOPIC, OptionalInt.empty(), OptionalLong.of(10_000)));
     lite.send("a", "idle", "a");
     lite.pass(EXPIRY_MILLIS - 1);
     assertEquals(Optional.of(new LiteView.Name(2, 2, StateScript.time(0))), lite.view().name("a"));
 
     lite.send("a", "a", "a");
-    lite.change("c", List.of("a"), List.of(), false, new LiteStart(LiteStart.Kind.OFFSET, 2));
+    lite.change(
+        "c", List.of("a"), List.of(), false, TestCommands.liteStart(LiteStart.Kind.OFFSET, 2));
 
     assertEquals(OffsetSet.of(3, 4, 5), grant("a").offsets());
     lite.pass(1);
@@ -298,27 +301,27 @@ class LiteTest {
 
     expectRejected(
         Rejection.CONSUMER_GROUP_KIND_CONFLICT,
-        script.apply(new Command.SubscribeGroup("g", "other")));
+        script.apply(TestCommands.subscribeGroup("g", "other")));
     expectRejected(
         Rejection.CONSUMER_GROUP_KIND_CONFLICT,
-        script.apply(new Command.StartOffsets("unused", TOPIC, 0)));
+        script.apply(TestCommands.startOffsets("unused", TOPIC, 0)));
     expectRejected(
         Rejection.INVALID,
         script.apply(
-            new Command.CreateConsumerGroup("latest", latest.boundTo(LiteBinding.to(TOPIC)))));
+            TestCommands.createConsumerGroup("latest", latest.boundTo(LiteBinding.to(TOPIC)))));
   }
 
   @Test
   void aConvertedGroupContinuesAtTheOldestOpenMessageOfAllNames() {
     lite.add("c", "a");
     lite.send("a", "b", "a");
-    lite.settle(SettlementKind.ACK, grant("a"), 0);
+    lite.settle(SettleLeases.Kind.ACK, grant("a"), 0);
     var offsets = ConsumerGroupSettings.of(ConsumptionKind.OFFSET);
 
     for (var settings : List.of(offsets, offsets.boundTo(LiteBinding.to(TOPIC)))) {
       expect(
           Reply.Done.class,
-          script.apply(new Command.ConvertConsumerGroup("g", settings, List.of())));
+          script.apply(TestCommands.convertConsumerGroup("g", settings, List.of())));
       lite.pass(0);
       assertEquals(2, lite.lag().lag());
     }
@@ -350,9 +353,9 @@ class LiteTest {
     lite.add("c", "a", "b");
     lite.send("a", "b", "a", "other", "a");
 
-    lite.settle(SettlementKind.ACK, grant("a"), 0);
+    lite.settle(SettleLeases.Kind.ACK, grant("a"), 0);
     assertEquals(1, lite.lag().progress().committedOffset());
-    lite.settle(SettlementKind.ACK, grant("b"), 0);
+    lite.settle(SettleLeases.Kind.ACK, grant("b"), 0);
     assertEquals(3, lite.lag().progress().committedOffset());
   }
 
@@ -366,11 +369,11 @@ class LiteTest {
       lite.add("gone", names);
       lite.grant(
           "gone",
-          new Command.FromNames(
+          TestCommands.fromNames(
               Stream.of(names)
                   .map(name -> lite.view().next(lite.groupId(), name, 1).orElseThrow())
                   .toList()));
-      lite.change("gone", List.of(), List.of(names), false, LiteStart.CONTINUE);
+      lite.change("gone", List.of(), List.of(names), false, LiteStart.getDefaultInstance());
     }
     lite.pass(LiteScript.INVISIBLE_MILLIS);
     assertEquals(Limits.MAX_BATCHES_PER_QUEUE, lite.lag().counts().ready());
@@ -386,7 +389,7 @@ class LiteTest {
     var plain = new LeaseScript(script, false, 1);
     plain.sendPlain(2);
 
-    plain.settle(SettlementKind.SUSPEND, plain.grantTo(2).get(0).id(), 50, 1);
+    plain.settle(SettleLeases.Kind.SUSPEND, plain.grantTo(2).get(0).id(), 50, 1);
     plain.at(50).advanceTime();
 
     Reply.Lease again = plain.grantReady().get(0);

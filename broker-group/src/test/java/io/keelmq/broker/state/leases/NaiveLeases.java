@@ -4,16 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.leases.NaiveMessage.State;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.FromCursor;
-import io.keelmq.broker.state.model.Command.FromReady;
-import io.keelmq.broker.state.model.Command.GrantLeases;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -57,22 +56,22 @@ final class NaiveLeases {
   }
 
   /** Checks a grant's reply; {@code first} is the queue's oldest retained offset. */
-  void grant(GrantLeases command, Reply.Leased reply, long first, long nowMillis) {
+  void grant(LogCommand command, Reply.Leased reply, long first, long nowMillis) {
     var expected = new ArrayList<Reply.Lease>();
-    if (command.generation() == generation) {
+    if (command.getGrantLeases().getGeneration() == generation) {
       long gapLeft = Limits.MAX_GRANT_SPAN;
-      for (int i = 0; i < command.grants().size(); i++) {
-        if (command.grants().get(i) instanceof FromCursor from) {
-          gapLeft -= fromCursor(from, i, first, gapLeft, expected);
+      for (int i = 0; i < command.getGrantLeases().getGrantsCount(); i++) {
+        if (Commands.isFromCursor(command.getGrantLeases().getGrants(i))) {
+          gapLeft -= fromCursor(command.getGrantLeases().getGrants(i), i, first, gapLeft, expected);
         } else {
-          fromReady((FromReady) command.grants().get(i), i, first, expected);
+          fromReady(command.getGrantLeases().getGrants(i), i, first, expected);
         }
       }
     }
     assertEquals(expected.size(), reply.leases().size(), expected + " and " + reply);
     for (int i = 0; i < expected.size(); i++) {
       Reply.Lease lease = reply.leases().get(i);
-      long deadline = nowMillis + command.invisibleMillis();
+      long deadline = nowMillis + command.getGrantLeases().getInvisibleMillis();
       assertEquals(
           new Reply.Lease(
               lease.id(),
@@ -115,28 +114,27 @@ final class NaiveLeases {
   }
 
   private long fromCursor(
-      FromCursor grant, int number, long first, long gapMost, List<Reply.Lease> expected) {
+      GrantLeases.Grant grant, int number, long first, long gapMost, List<Reply.Lease> expected) {
     long retained = Math.max(next, first);
-    long gap = Math.max(0, grant.fromOffset() - retained);
-    if (grant.toOffset() <= next || gap > (fifo ? 0 : gapMost)) {
+    long gap = Math.max(0, grant.getFromOffset() - retained);
+    if (grant.getToOffset() <= next || gap > (fifo ? 0 : gapMost)) {
       return 0;
     }
-    for (long offset = retained; offset < grant.fromOffset(); offset++) {
+    for (long offset = retained; offset < grant.getFromOffset(); offset++) {
       out.put(offset, new NaiveMessage(State.READY, 0, 0));
     }
     var free = new TreeSet<Long>();
-    for (long offset = Math.max(retained, grant.fromOffset());
-        offset < grant.toOffset();
+    for (long offset = Math.max(retained, grant.getFromOffset());
+        offset < grant.getToOffset();
         offset++) {
       free.add(offset);
     }
-    next = grant.toOffset();
-    for (Candidates candidates : grant.candidates()) {
-      long hash = fifo ? candidates.messageGroupHash() : 0;
+    next = grant.getToOffset();
+    for (Candidates candidates : grant.getCandidatesList()) {
+      long hash = fifo ? candidates.getMessageGroupHash() : 0;
       boolean held = hash != 0 && isHeld(hash, first);
       var taken = new OffsetSet.Builder();
-      candidates
-          .offsets()
+      OffsetSet.of(candidates.getOffsets())
           .forEach(
               offset -> {
                 if (free.remove(offset)) {
@@ -169,9 +167,10 @@ final class NaiveLeases {
     return held;
   }
 
-  private void fromReady(FromReady grant, int number, long first, List<Reply.Lease> expected) {
+  private void fromReady(
+      GrantLeases.Grant grant, int number, long first, List<Reply.Lease> expected) {
     var batch = new TreeMap<Long, NaiveMessage>();
-    named(grant.batch())
+    named(LeaseId.of(grant.getReady()))
         .forEach(
             (offset, message) -> {
               if (message.state == State.READY) {
@@ -183,7 +182,7 @@ final class NaiveLeases {
       return;
     }
     for (long offset : List.copyOf(batch.keySet())) {
-      if (offset < first || grant.done().contains(offset)) {
+      if (offset < first || OffsetSet.of(grant.getDone()).contains(offset)) {
         batch.remove(offset);
         out.remove(offset);
       }
@@ -193,11 +192,10 @@ final class NaiveLeases {
       return;
     }
     if (hash == 0) {
-      for (Candidates candidates : grant.candidates()) {
-        if (!fifo || candidates.messageGroupHash() == 0) {
+      for (Candidates candidates : grant.getCandidatesList()) {
+        if (!fifo || candidates.getMessageGroupHash() == 0) {
           var taken = new OffsetSet.Builder();
-          candidates
-              .offsets()
+          OffsetSet.of(candidates.getOffsets())
               .forEach(
                   offset -> {
                     if (batch.containsKey(offset)) {
@@ -213,8 +211,11 @@ final class NaiveLeases {
     int count = 0;
     for (long offset : batch.keySet()) {
       boolean wanted =
-          grant.candidates().stream()
-              .anyMatch(one -> one.messageGroupHash() == hash && one.offsets().contains(offset));
+          grant.getCandidatesList().stream()
+              .anyMatch(
+                  one ->
+                      one.getMessageGroupHash() == hash
+                          && OffsetSet.of(one.getOffsets()).contains(offset));
       if (!wanted) {
         break;
       }
@@ -244,34 +245,40 @@ final class NaiveLeases {
   }
 
   /** Checks the reply to a settlement. */
-  void settle(Settlement settlement, Reply.SettledPart reply, boolean current, long nowMillis) {
-    NavigableMap<Long, NaiveMessage> batch = current ? named(settlement.lease()) : new TreeMap<>();
+  void settle(
+      SettleLeases.Settlement settlement,
+      Reply.SettledPart reply,
+      boolean current,
+      long nowMillis) {
+    NavigableMap<Long, NaiveMessage> batch =
+        current ? named(LeaseId.of(settlement.getLease())) : new TreeMap<>();
     var chosen = new TreeMap<>(batch);
-    if (!settlement.offsets().isEmpty()) {
-      chosen.keySet().removeIf(offset -> !settlement.offsets().contains(offset));
+    if (!OffsetSet.of(settlement.getOffsets()).isEmpty()) {
+      chosen.keySet().removeIf(offset -> !OffsetSet.of(settlement.getOffsets()).contains(offset));
     }
     if (chosen.isEmpty()
         || chosen.firstEntry().getValue().attempt == 0
-        || (settlement.kind() == SettlementKind.EXTEND && !chosen.firstEntry().getValue().atClient)
-        || (settlement.kind() == SettlementKind.DISOWN
+        || (settlement.getKind() == SettleLeases.Kind.EXTEND
+            && !chosen.firstEntry().getValue().atClient)
+        || (settlement.getKind() == SettleLeases.Kind.DISOWN
             && (!chosen.firstEntry().getValue().atClient
                 || chosen.firstEntry().getValue().state == State.READY))
         || (chosen.firstEntry().getValue().state == State.EXHAUSTED
-            && settlement.kind() != SettlementKind.ACK)) {
+            && settlement.getKind() != SettleLeases.Kind.ACK)) {
       assertEquals(0, reply.messages());
       return;
     }
-    if (settlement.kind() == SettlementKind.DISOWN) {
-      disown(batch, reply, nowMillis + settlement.millis());
+    if (settlement.getKind() == SettleLeases.Kind.DISOWN) {
+      disown(batch, reply, nowMillis + settlement.getMillis());
       return;
     }
     assertEquals(chosen.size(), reply.messages(), settlement + " of " + batch.keySet());
     long hash = chosen.firstEntry().getValue().hash;
-    switch (settlement.kind()) {
+    switch (settlement.getKind()) {
       case ACK -> remove(chosen, batch, hash);
       case NACK -> {
         boolean renamed = hash != 0 && chosen.firstKey().equals(batch.firstKey());
-        nack(batch, chosen, settlement.millis(), nowMillis);
+        nack(batch, chosen, settlement.getMillis(), nowMillis);
         if (renamed) {
           batch.values().forEach(message -> message.lease = Optional.empty());
         }
@@ -300,12 +307,13 @@ final class NaiveLeases {
       case ABANDON, CRASH -> throw new AssertionError("UnansweredTest has this kind");
       case EXTEND -> {
         var extended = hash == 0 ? chosen : batch;
-        long asked = nowMillis + settlement.millis();
+        long asked = nowMillis + settlement.getMillis();
         boolean partOfGroup = hash != 0 && chosen.size() < batch.size();
         long before = partOfGroup ? batch.firstEntry().getValue().deadlineMillis : 0;
         assertEquals(Math.max(asked, before), reply.deadlineMillis());
         assertTrue(
-            extended.size() < batch.size() || reply.lease().equals(Optional.of(settlement.lease())),
+            extended.size() < batch.size()
+                || reply.lease().equals(Optional.of(LeaseId.of(settlement.getLease()))),
             "a whole lease keeps its name");
         extended
             .values()

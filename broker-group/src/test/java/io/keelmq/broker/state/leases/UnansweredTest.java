@@ -6,8 +6,6 @@ import static io.keelmq.broker.state.testing.LeaseScript.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LeaseId;
@@ -18,6 +16,10 @@ import io.keelmq.broker.state.model.StateRecords.Batch;
 import io.keelmq.broker.state.model.StateRecords.Failure;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,7 +36,7 @@ class UnansweredTest {
     story.send(7, 7);
 
     expire(prefetch());
-    story.settle(SettlementKind.ABANDON, prefetch().id(), 0);
+    story.settle(SettleLeases.Kind.ABANDON, prefetch().id(), 0);
 
     assertEquals(0, story.deadLetters());
     assertEquals(2, story.ready().get(0).unanswered().times());
@@ -46,9 +48,9 @@ class UnansweredTest {
     story.sendPlain(1);
     LeaseId lease = prefetch().id();
 
-    story.settle(SettlementKind.ABANDON, lease, 0);
-    story.settle(SettlementKind.ABANDON, lease, 0);
-    story.settle(SettlementKind.CRASH, lease, 0);
+    story.settle(SettleLeases.Kind.ABANDON, lease, 0);
+    story.settle(SettleLeases.Kind.ABANDON, lease, 0);
+    story.settle(SettleLeases.Kind.CRASH, lease, 0);
 
     assertEquals(1, story.ready().get(0).unanswered().times());
   }
@@ -73,7 +75,7 @@ class UnansweredTest {
     expire(prefetch());
     Reply.Lease single = story.grantReady().get(0);
 
-    story.settle(SettlementKind.DISOWN, single.id(), 15_000);
+    story.settle(SettleLeases.Kind.DISOWN, single.id(), 15_000);
     expire(single);
 
     assertEquals(2, story.ready().get(0).unanswered().times());
@@ -86,7 +88,7 @@ class UnansweredTest {
     story.nack(story.grantTo(1).get(0).id(), 0);
     story.deadLetter(story.grantTo(2).get(0).id());
     expire(story.grantTo(3).get(0));
-    story.settle(SettlementKind.CRASH, prefetch().id(), 0);
+    story.settle(SettleLeases.Kind.CRASH, prefetch().id(), 0);
 
     assertEquals(
         List.of(
@@ -116,12 +118,12 @@ class UnansweredTest {
         new LeaseScript(new StateScript().raisedTo(Feature.FAILED_ATTEMPTS.level() - 1), false, 1);
     story.sendPlain(2);
     LeaseId lease = story.grantTo(1).get(0).id();
-    var abandon = new Command.Settlement(SettlementKind.ABANDON, lease, OffsetSet.EMPTY, 0);
+    var abandon = TestCommands.settlement(SettleLeases.Kind.ABANDON, lease, OffsetSet.EMPTY, 0);
 
     assertInstanceOf(Reply.Rejected.class, story.apply(prefetching()));
     assertInstanceOf(
         Reply.Rejected.class,
-        story.apply(new Command.SettleLeases(GROUP, TOPIC, 0, 0, List.of(abandon))));
+        story.apply(TestCommands.settleLeases(GROUP, TOPIC, 0, 0, List.of(abandon))));
     story.nack(lease, 0);
 
     assertEquals(List.of(new Failure(DeadLetterReason.UNKNOWN, 1, "")), failures());
@@ -132,17 +134,18 @@ class UnansweredTest {
   }
 
   /** Grants the first ready batch, or else all new messages. */
-  private Command prefetching() {
-    Command.Grant grant;
+  private LogCommand prefetching() {
+    GrantLeases.Grant grant;
     if (story.ready().isEmpty()) {
       long from = story.cursor().nextOffset();
       OffsetSet rest = OffsetSet.range(from, (int) (story.end() - from));
-      grant = new Command.FromCursor(from, story.end(), story.candidates(rest));
+      grant = TestCommands.fromCursor(from, story.end(), story.candidates(rest));
     } else {
       Batch batch = story.ready().get(0);
-      grant = new Command.FromReady(batch.id(), story.candidates(batch.offsets()), OffsetSet.EMPTY);
+      grant =
+          TestCommands.fromReady(batch.id(), story.candidates(batch.offsets()), OffsetSet.EMPTY);
     }
-    return new Command.GrantLeases(
+    return TestCommands.grantLeases(
         GROUP, TOPIC, 0, 0, "client", "", INVISIBLE_MILLIS, List.of(grant), 0, true);
   }
 

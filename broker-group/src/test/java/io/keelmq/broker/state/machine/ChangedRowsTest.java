@@ -2,11 +2,11 @@ package io.keelmq.broker.state.machine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -50,7 +50,7 @@ class ChangedRowsTest {
     script.topic("b", 1);
     assertEquals(1, wide.in(script.view).size());
 
-    script.apply(new Command.DeleteTopic("a"));
+    script.apply(TestCommands.deleteTopic("a"));
     script.topic("c", 2);
 
     assertEquals(script.view.topic("c").stream().toList(), wide.in(script.view));

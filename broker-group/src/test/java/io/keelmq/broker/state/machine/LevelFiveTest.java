@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Names;
@@ -15,7 +14,9 @@ import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.testing.LevelFive;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.ResourceNames;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -26,10 +27,10 @@ class LevelFiveTest {
   void waitsForTheLevel() {
     var script = new StateScript().raisedTo(4);
     script.topic("t", 1);
-    done(script, new Command.SubscribeGroup("g", "t"));
+    done(script, TestCommands.subscribeGroup("g", "t"));
     long digest = script.state().applied().digest();
 
-    for (Command command : LevelFive.COMMANDS) {
+    for (LogCommand command : LevelFive.COMMANDS) {
       StateScript.expectRejected(Rejection.FEATURE_LEVEL, script.apply(command));
       assertEquals(digest, script.state().applied().digest(), command::toString);
     }
@@ -43,7 +44,7 @@ class LevelFiveTest {
   @Test
   void aStartAtTheLatestMessageIsTentativeOnlyFromTheLevel() {
     var script = new StateScript().raisedTo(4);
-    done(script, new Command.PutBrokerGroups(Spreads.GROUPS, 1));
+    done(script, TestCommands.putBrokerGroups(Spreads.GROUPS, 1));
     long topicId = Spreads.placed(script.apply(Spreads.copy("t", Spreads.even(1, 5, 5)))).id();
     StateScript.expect(
         Reply.Stored.class, script.apply(StateScript.batch("p", 1, StateScript.run("t", 1, 1))));
@@ -51,12 +52,12 @@ class LevelFiveTest {
     var late = new Subscription(topicId, fromLatest(script, "late"), 1);
     var reset = new Subscription(topicId, fromLatest(script, "reset"), 1);
 
-    done(script, new Command.SubscribeGroup("early", "t"));
-    var seek = new Command.SeekOffsets("reset", "t", List.of(new Command.QueueOffset(4, 0)));
+    done(script, TestCommands.subscribeGroup("early", "t"));
+    var seek = TestCommands.seekOffsets("reset", "t", List.of(TestCommands.queueOffset(4, 0)));
     StateScript.expect(Reply.Epoch.class, script.apply(seek));
     script.raisedTo(5);
-    done(script, new Command.StartSubscription("early", "t", 0));
-    done(script, new Command.StartSubscription("late", "t", 0));
+    done(script, TestCommands.startSubscription("early", "t", 0));
+    done(script, TestCommands.startSubscription("late", "t", 0));
 
     assertFalse(script.view.isStartUndecided(early));
     assertFalse(script.view.isStartUndecided(reset));
@@ -69,11 +70,11 @@ class LevelFiveTest {
 
   private static long fromLatest(StateScript script, String name) {
     var settings = new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, true);
-    done(script, new Command.CreateConsumerGroup(name, settings));
+    done(script, TestCommands.createConsumerGroup(name, settings));
     return script.view.consumerGroup(name).orElseThrow().id();
   }
 
-  private static void done(StateScript script, Command command) {
+  private static void done(StateScript script, LogCommand command) {
     StateScript.expect(Reply.Done.class, script.apply(command));
   }
 

@@ -5,20 +5,13 @@ import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.AnnounceReplica;
-import io.keelmq.broker.state.model.Command.DemoteReplica;
-import io.keelmq.broker.state.model.Command.Founder;
-import io.keelmq.broker.state.model.Command.JoinReplica;
-import io.keelmq.broker.state.model.Command.PromoteReplica;
-import io.keelmq.broker.state.model.Command.RecordMembers;
-import io.keelmq.broker.state.model.Command.ReplicaLeft;
-import io.keelmq.broker.state.model.Command.ReplicaVotes;
-import io.keelmq.broker.state.model.Command.RetireReplica;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.RecordMembers;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -47,16 +40,16 @@ class MembersTest {
 
   @Test
   void refusesFoundersThatCannotBe() {
-    expectRejected(Rejection.INVALID, script.apply(new RecordMembers(List.of())));
+    expectRejected(Rejection.INVALID, script.apply(TestCommands.recordMembers(List.of())));
     expectRejected(Rejection.INVALID, script.apply(founders(Limits.MAX_MEMBERS + 1)));
-    for (Founder flawed :
+    for (RecordMembers.Founder flawed :
         List.of(
-            new Founder("", "h:1", "h:2", FIRST),
-            new Founder("n 1", "h:1", "h:2", FIRST),
-            new Founder("n1", "nowhere", "h:2", FIRST),
-            new Founder("n1", "h:1", "", FIRST),
-            new Founder("n1", "h:1", "h:2", 999_999_999))) {
-      expectRejected(Rejection.INVALID, script.apply(new RecordMembers(List.of(flawed))));
+            TestCommands.founder("", "h:1", "h:2", FIRST),
+            TestCommands.founder("n 1", "h:1", "h:2", FIRST),
+            TestCommands.founder("n1", "nowhere", "h:2", FIRST),
+            TestCommands.founder("n1", "h:1", "", FIRST),
+            TestCommands.founder("n1", "h:1", "h:2", 999_999_999))) {
+      expectRejected(Rejection.INVALID, script.apply(TestCommands.recordMembers(List.of(flawed))));
     }
     assertEquals(List.of(), script.view.members());
   }
@@ -76,9 +69,9 @@ class MembersTest {
     assertEquals(FIRST + 2, memberRecord("n2").voting());
 
     // The report of the replaced incarnation is ignored.
-    expect(Reply.Done.class, script.apply(new ReplicaVotes("n2", FIRST + 4)));
+    expect(Reply.Done.class, script.apply(TestCommands.replicaVotes("n2", FIRST + 4)));
     assertEquals(FIRST + 2, memberRecord("n2").voting());
-    expect(Reply.Done.class, script.apply(new ReplicaVotes("n2", FIRST + 5)));
+    expect(Reply.Done.class, script.apply(TestCommands.replicaVotes("n2", FIRST + 5)));
     assertEquals(FIRST + 5, memberRecord("n2").voting());
     assertEquals(0, memberRecord("n2").joining());
     expect(Reply.Done.class, script.restart().apply(join("n3", 12)));
@@ -89,8 +82,8 @@ class MembersTest {
   void neverGivesAnIncarnationTwiceAlsoOfANodeThatIsGone() {
     script.apply(founders(3));
     script.apply(join("n2", 10));
-    script.apply(new RetireReplica("n2"));
-    script.apply(new ReplicaLeft("n2", 0));
+    script.apply(TestCommands.retireReplica("n2"));
+    script.apply(TestCommands.replicaLeft("n2", 0));
     assertEquals(Optional.empty(), script.view.member("n2"));
 
     script.apply(announce("n2", false));
@@ -102,7 +95,8 @@ class MembersTest {
   @Test
   void stopsWhenAllIncarnationsAreUsed() {
     script.apply(
-        new RecordMembers(List.of(new Founder("n1", "h:10911", "h:8081", Integer.MAX_VALUE))));
+        TestCommands.recordMembers(
+            List.of(TestCommands.founder("n1", "h:10911", "h:8081", Integer.MAX_VALUE))));
 
     expectRejected(Rejection.MEMBERSHIP, script.apply(join("n1", 1)));
 
@@ -114,8 +108,9 @@ class MembersTest {
     script.apply(founders(3));
 
     expectRejected(Rejection.MEMBERSHIP, script.apply(join("n9", 1)));
-    expectRejected(Rejection.MEMBERSHIP, script.apply(new JoinReplica("n2", "h:1", "h:8082", 1)));
-    script.apply(new RetireReplica("n2"));
+    expectRejected(
+        Rejection.MEMBERSHIP, script.apply(TestCommands.joinReplica("n2", "h:1", "h:8082", 1)));
+    script.apply(TestCommands.retireReplica("n2"));
     expectRejected(Rejection.MEMBERSHIP, script.apply(join("n2", 1)));
   }
 
@@ -128,12 +123,13 @@ class MembersTest {
     assertTrue(memberRecord("n4").announced());
     assertTrue(memberRecord("n4").underWay().isPresent());
     script.apply(join("n4", 5));
-    script.apply(new ReplicaVotes("n4", FIRST + 4));
+    script.apply(TestCommands.replicaVotes("n4", FIRST + 4));
 
     assertEquals(FIRST + 4, memberRecord("n4").voting());
     expectRejected(Rejection.MEMBERSHIP, script.apply(announce("n4", false)));
     expectRejected(
-        Rejection.MEMBERSHIP, script.apply(new AnnounceReplica("n5", "h:10914", "h:1", false)));
+        Rejection.MEMBERSHIP,
+        script.apply(TestCommands.announceReplica("n5", "h:10914", "h:1", false)));
   }
 
   @Test
@@ -145,45 +141,45 @@ class MembersTest {
     assertEquals(Optional.empty(), memberRecord("n4").underWay());
     expect(Reply.Done.class, script.apply(announce("n5", false)));
 
-    expectRejected(Rejection.MEMBERSHIP, script.apply(new PromoteReplica("n4")));
-    script.apply(new RetireReplica("n5"));
-    script.apply(new ReplicaLeft("n5", 0));
-    expect(Reply.Done.class, script.apply(new PromoteReplica("n4")));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(TestCommands.promoteReplica("n4")));
+    script.apply(TestCommands.retireReplica("n5"));
+    script.apply(TestCommands.replicaLeft("n5", 0));
+    expect(Reply.Done.class, script.apply(TestCommands.promoteReplica("n4")));
 
     assertTrue(memberRecord("n4").underWay().isPresent());
-    expectRejected(Rejection.MEMBERSHIP, script.apply(new PromoteReplica("n9")));
-    expect(Reply.Done.class, script.apply(new PromoteReplica("n1")));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(TestCommands.promoteReplica("n9")));
+    expect(Reply.Done.class, script.apply(TestCommands.promoteReplica("n1")));
   }
 
   @Test
   void demotesAVoterUnderItsIncarnation() {
     script.raised().apply(founders(2));
 
-    expect(Reply.Done.class, script.apply(new DemoteReplica("n1")));
-    expect(Reply.Done.class, script.apply(new DemoteReplica("n1")));
+    expect(Reply.Done.class, script.apply(TestCommands.demoteReplica("n1")));
+    expect(Reply.Done.class, script.apply(TestCommands.demoteReplica("n1")));
     assertEquals(FIRST + 1, memberRecord("n1").voting());
-    expectRejected(Rejection.MEMBERSHIP, script.apply(new PromoteReplica("n1")));
-    expectRejected(Rejection.MEMBERSHIP, script.apply(new DemoteReplica("n2")));
-    script.apply(new ReplicaLeft("n1", 0));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(TestCommands.promoteReplica("n1")));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(TestCommands.demoteReplica("n2")));
+    script.apply(TestCommands.replicaLeft("n1", 0));
 
     assertEquals(
         new Members.MemberRecord("n1", "h:10911", "h:8081", 0, FIRST + 1, 0, true, false),
         memberRecord("n1"));
-    expectRejected(Rejection.MEMBERSHIP, script.apply(new DemoteReplica("n2")));
-    expectRejected(Rejection.MEMBERSHIP, script.apply(new DemoteReplica("n9")));
-    expect(Reply.Done.class, script.apply(new PromoteReplica("n1")));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(TestCommands.demoteReplica("n2")));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(TestCommands.demoteReplica("n9")));
+    expect(Reply.Done.class, script.apply(TestCommands.promoteReplica("n1")));
   }
 
   @Test
   void aVoterThatLosesItsDiskWhileItIsDemotedLearnsUnderTheNewIncarnation() {
     script.raised().apply(founders(3));
     script.apply(join("n2", 1));
-    expectRejected(Rejection.MEMBERSHIP, script.apply(new DemoteReplica("n2")));
-    script.apply(new ReplicaVotes("n2", FIRST + 4));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(TestCommands.demoteReplica("n2")));
+    script.apply(TestCommands.replicaVotes("n2", FIRST + 4));
 
-    script.apply(new DemoteReplica("n2"));
+    script.apply(TestCommands.demoteReplica("n2"));
     script.apply(join("n2", 2));
-    script.apply(new ReplicaLeft("n2", 0));
+    script.apply(TestCommands.replicaLeft("n2", 0));
 
     assertEquals(0, memberRecord("n2").voting());
     assertEquals(FIRST + 5, memberRecord("n2").joining());
@@ -192,27 +188,27 @@ class MembersTest {
   @Test
   void changesMembersOneAtATimeAndNamesTheOneThatRuns() {
     script.apply(founders(3));
-    script.apply(new RetireReplica("n3"));
+    script.apply(TestCommands.retireReplica("n3"));
 
-    for (Command other : List.of(announce("n4", false), new RetireReplica("n2"))) {
+    for (LogCommand other : List.of(announce("n4", false), TestCommands.retireReplica("n2"))) {
       var rejected = expect(Reply.Rejected.class, script.apply(other));
       assertEquals(Rejection.MEMBERSHIP, rejected.reason());
       assertTrue(rejected.message().contains("n3 is being removed"), rejected.message());
     }
     // A member that lost its folder must be able to join without waiting for an operator.
     expect(Reply.Done.class, script.apply(join("n2", 3)));
-    expect(Reply.Done.class, script.apply(new RetireReplica("n3")));
-    script.apply(new ReplicaLeft("n3", 0));
+    expect(Reply.Done.class, script.apply(TestCommands.retireReplica("n3")));
+    script.apply(TestCommands.replicaLeft("n3", 0));
     expectRejected(Rejection.MEMBERSHIP, script.apply(announce("n4", false)));
-    script.apply(new ReplicaVotes("n2", FIRST + 4));
+    script.apply(TestCommands.replicaVotes("n2", FIRST + 4));
     expect(Reply.Done.class, script.apply(announce("n4", false)));
   }
 
   @Test
   void keepsAtLeastOneVoterAndAtMostSevenMembers() {
     script.apply(founders(1));
-    expectRejected(Rejection.MEMBERSHIP, script.apply(new RetireReplica("n1")));
-    expectRejected(Rejection.MEMBERSHIP, script.apply(new RetireReplica("n2")));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(TestCommands.retireReplica("n1")));
+    expectRejected(Rejection.MEMBERSHIP, script.apply(TestCommands.retireReplica("n2")));
     for (int i = 2; i <= Limits.MAX_MEMBERS; i++) {
       expect(Reply.Done.class, script.apply(announce("n" + i, true)));
       expect(Reply.Done.class, script.apply(join("n" + i, i)));
@@ -226,9 +222,9 @@ class MembersTest {
     script.apply(founders(3));
     script.apply(join("n2", 1));
 
-    expect(Reply.Done.class, script.apply(new ReplicaLeft("n2", FIRST)));
+    expect(Reply.Done.class, script.apply(TestCommands.replicaLeft("n2", FIRST)));
     assertEquals(FIRST + 4, memberRecord("n2").joining());
-    expect(Reply.Done.class, script.apply(new ReplicaLeft("n2", FIRST + 4)));
+    expect(Reply.Done.class, script.apply(TestCommands.replicaLeft("n2", FIRST + 4)));
 
     assertEquals(0, memberRecord("n2").joining());
     assertEquals(FIRST + 2, memberRecord("n2").voting());
@@ -240,9 +236,9 @@ class MembersTest {
     script.apply(founders(3));
     script.apply(join("n2", 1));
     script.apply(announce("n4", true));
-    script.apply(new ReplicaVotes("n2", FIRST + 4));
+    script.apply(TestCommands.replicaVotes("n2", FIRST + 4));
     script.apply(announce("n4", true));
-    script.apply(new RetireReplica("n1"));
+    script.apply(TestCommands.retireReplica("n1"));
 
     var other = new StateScript();
     script.log.forEach(fed -> other.entry(fed.commands()));
@@ -255,22 +251,24 @@ class MembersTest {
     return script.view.member(node).orElseThrow();
   }
 
-  private static RecordMembers founders(int count) {
-    var founders = new java.util.ArrayList<Founder>();
+  private static LogCommand founders(int count) {
+    var founders = new java.util.ArrayList<RecordMembers.Founder>();
     for (int i = 1; i <= count; i++) {
-      founders.add(new Founder("n" + i, "h:" + (10_910 + i), "h:" + (8_080 + i), FIRST + i));
+      founders.add(
+          TestCommands.founder("n" + i, "h:" + (10_910 + i), "h:" + (8_080 + i), FIRST + i));
     }
-    return new RecordMembers(founders);
+    return TestCommands.recordMembers(founders);
   }
 
-  private static JoinReplica join(String node, long bootId) {
+  private static LogCommand join(String node, long bootId) {
     int number = Integer.parseInt(node.substring(1));
-    return new JoinReplica(node, "h:" + (10_910 + number), "h:" + (8_080 + number), bootId);
+    return TestCommands.joinReplica(
+        node, "h:" + (10_910 + number), "h:" + (8_080 + number), bootId);
   }
 
-  private static AnnounceReplica announce(String node, boolean staysLearner) {
+  private static LogCommand announce(String node, boolean staysLearner) {
     int number = Integer.parseInt(node.substring(1));
-    return new AnnounceReplica(
+    return TestCommands.announceReplica(
         node, "h:" + (10_910 + number), "h:" + (8_080 + number), staysLearner);
   }
 }

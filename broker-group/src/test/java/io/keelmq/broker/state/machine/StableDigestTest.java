@@ -5,19 +5,16 @@ import static io.keelmq.broker.state.testing.StateScript.byId;
 import static io.keelmq.broker.state.testing.StateScript.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.FromCursor;
-import io.keelmq.broker.state.model.Command.QueueOffset;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -51,27 +48,30 @@ class StableDigestTest {
       String group = "g" + round % 3;
       script.apply(
           new CommandOrigin(1, round),
-          new Command.CreateTopic(
+          TestCommands.createTopic(
               topic, TopicType.ofCode(1 + round % 5), 1 + round % 5, round % 2 * 60_000L));
       script.apply(
-          new Command.CreateConsumerGroup(
+          TestCommands.createConsumerGroup(
               group,
               new ConsumerGroupSettings(ConsumptionKind.LEASE, round % 3 == 1, 2, round % 2 == 0)));
-      script.apply(new Command.SubscribeGroup(group, topic));
+      script.apply(TestCommands.subscribeGroup(group, topic));
       for (int i = 0; i < 5; i++) {
         script.apply(batch("p", ++sequence, run(topic, 0, 3), run(topic, i % 2, 2, 500)));
         script.apply(byId("c", topic, 0, "m" + round + "-" + i));
       }
       lease(script, group, topic);
-      script.apply(new Command.CommitOffsets("o", topic, 0, List.of(new QueueOffset(0, 2))));
       script.apply(
-          new Command.AlterTopic(topic, OptionalInt.of(5), OptionalLong.of(30_000L * (round % 4))));
+          TestCommands.commitOffsets("o", topic, 0, List.of(TestCommands.queueOffset(0, 2))));
+      script.apply(
+          TestCommands.alterTopic(
+              topic, OptionalInt.of(5), OptionalLong.of(30_000L * (round % 4))));
       if (round % 7 == 6) {
-        script.apply(new Command.SeekOffsets(group, topic, List.of(new QueueOffset(0, 1))));
-        script.apply(new Command.DeleteTopic(topic));
-        script.apply(new Command.DeleteConsumerGroup(group));
+        script.apply(
+            TestCommands.seekOffsets(group, topic, List.of(TestCommands.queueOffset(0, 1))));
+        script.apply(TestCommands.deleteTopic(topic));
+        script.apply(TestCommands.deleteConsumerGroup(group));
       }
-      script.apply(new Command.AdvanceTime());
+      script.apply(TestCommands.advanceTime());
     }
     return script.view.applied().digest();
   }
@@ -82,23 +82,25 @@ class StableDigestTest {
     var cursor = script.view.cursor(groupId, topicId, 0).orElseThrow();
     long next = cursor.nextOffset();
     var grant =
-        new FromCursor(next, next + 8, List.of(new Candidates(0, OffsetSet.range(next, 8))));
+        TestCommands.fromCursor(
+            next, next + 8, List.of(Commands.candidates(0, OffsetSet.range(next, 8))));
     Reply reply =
         script.apply(
-            new Command.GrantLeases(
+            TestCommands.grantLeases(
                 group, topic, 0, cursor.generation(), "c", "", 5_000, List.of(grant)));
     if (reply instanceof Reply.Leased leased) {
       for (Reply.Lease lease : leased.leases()) {
         script.apply(
-            new Command.SettleLeases(
+            TestCommands.settleLeases(
                 group,
                 topic,
                 0,
                 cursor.generation(),
                 List.of(
-                    new Settlement(SettlementKind.ACK, lease.id(), OffsetSet.of(next), 0),
-                    new Settlement(
-                        SettlementKind.DEAD_LETTER, lease.id(), OffsetSet.of(next + 1), 0))));
+                    TestCommands.settlement(
+                        SettleLeases.Kind.ACK, lease.id(), OffsetSet.of(next), 0),
+                    TestCommands.settlement(
+                        SettleLeases.Kind.DEAD_LETTER, lease.id(), OffsetSet.of(next + 1), 0))));
       }
     }
   }

@@ -8,12 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.leases.LeaseRowChecks;
 import io.keelmq.broker.state.model.BodyAddress;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.QueueOffset;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.FilterText;
@@ -23,8 +19,11 @@ import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.PlacedCommand;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.TopicType;
@@ -33,7 +32,14 @@ import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.StateScript.FedCommand;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Seeds;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.ImportRetries;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SettleLeases;
+import io.keelmq.v1.log.Waits;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -68,7 +74,7 @@ class StateModelTest {
     script.topic("a", 3);
     script.topic("b", 1);
     Map<String, Reply.Stored> first = new HashMap<>();
-    Map<String, Command.SendMessages> sent = new HashMap<>();
+    Map<String, PlacedCommand> sent = new HashMap<>();
     long[] last = new long[4];
     long[] expectedEnds = new long[4];
     for (int step = 0; step < 5_000; step++) {
@@ -157,24 +163,24 @@ class StateModelTest {
     var script = new StateScript().raised();
     script.topic("a", 1, 60_000);
     script.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g0", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 3, false)));
     script.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g1", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, false)));
-    script.apply(new Command.SubscribeGroup("g0", "a"));
-    script.apply(new Command.SubscribeGroup("g1", "a"));
+    script.apply(TestCommands.subscribeGroup("g0", "a"));
+    script.apply(TestCommands.subscribeGroup("g1", "a"));
     int steps = Seeds.rounds(1_600, 4_000);
     for (int step = 0; step < steps; step++) {
       script.at(step * 50L);
       String group = "g" + random.nextInt(2);
-      Command command =
+      PlacedCommand command =
           switch (random.nextInt(11)) {
-            case 0 -> new Command.AdvanceTime();
-            case 10 -> randomFilters(group, "a");
+            case 0 -> plain(TestCommands.advanceTime());
+            case 10 -> plain(randomFilters(group, "a"));
             case 1 -> batch("p" + step, 1, run("a", 0, 1 + random.nextInt(4)));
-            case 2, 3, 4, 5 -> randomGrant(script, group);
-            default -> randomSettlements(group, "a");
+            case 2, 3, 4, 5 -> plain(randomGrant(script, group));
+            default -> plain(randomSettlements(group, "a"));
           };
       if (step % 10 == 0) {
         long end = script.view.bounds(script.view.topic("a").orElseThrow().id(), 0).endOffset();
@@ -189,7 +195,7 @@ class StateModelTest {
     assertTrue(leases.size() > steps / 8, "seed " + seed + " leased only " + leases.size());
   }
 
-  private Command randomGrant(StateScript script, String group) {
+  private LogCommand randomGrant(StateScript script, String group) {
     long topicId = script.view.topic("a").orElseThrow().id();
     long groupId = script.view.consumerGroup(group).orElseThrow().id();
     long next = script.view.cursor(groupId, topicId, 0).orElseThrow().nextOffset();
@@ -197,7 +203,7 @@ class StateModelTest {
     var candidates = new ArrayList<Candidates>();
     for (int i = random.nextInt(4); i >= 0; i--) {
       candidates.add(
-          new Candidates(
+          Commands.candidates(
               random.nextInt(4) - 1,
               OffsetSet.range(next + random.nextInt(9), 1 + random.nextInt(4))));
     }
@@ -205,22 +211,22 @@ class StateModelTest {
     for (var waiting : script.view.waiting(groupId, topicId, 0)) {
       ready.addAll(script.view.waitingFor(groupId, topicId, 0, waiting.wanted(), 0, 3));
     }
-    Command.Grant grant =
+    GrantLeases.Grant grant =
         ready.isEmpty() || random.nextBoolean()
-            ? new Command.FromCursor(
+            ? TestCommands.fromCursor(
                 next, Math.min(end, next + random.nextInt(9)), candidates, randomWaits(next))
             : randomFromReady(ready.get(random.nextInt(ready.size())));
     int judgedUpTo =
         random.nextInt(4) == 0 ? random.nextInt(4) - 1 : script.view.newestFilter(groupId, topicId);
-    return new Command.GrantLeases(
+    return TestCommands.grantLeases(
         group, "a", 0, 0, "c", "", 1_000, List.of(grant, grant), judgedUpTo);
   }
 
-  private List<Command.Waits> randomWaits(long next) {
-    var waits = new ArrayList<Command.Waits>();
+  private List<Waits> randomWaits(long next) {
+    var waits = new ArrayList<Waits>();
     for (int i = random.nextInt(4); i > 0; i--) {
       waits.add(
-          new Command.Waits(
+          TestCommands.waits(
               random.nextInt(4) - 1,
               OffsetSet.range(next + random.nextInt(9), 1 + random.nextInt(4)),
               random.nextBoolean() ? List.of(1) : List.of(random.nextInt(3), 3)));
@@ -228,12 +234,12 @@ class StateModelTest {
     return waits;
   }
 
-  private Command randomFilters(String group, String topic) {
+  private LogCommand randomFilters(String group, String topic) {
     var text =
         new FilterText(
             random.nextBoolean() ? FilterText.Kind.TAG : FilterText.Kind.SQL,
             "f" + random.nextInt(70));
-    return new Command.UpdateFilters(
+    return TestCommands.updateFilters(
         group,
         topic,
         random.nextBoolean() ? List.of(text, text) : List.of(),
@@ -241,17 +247,18 @@ class StateModelTest {
         List.of(random.nextInt(9)));
   }
 
-  private Command.Grant randomFromReady(StateRecords.Batch batch) {
+  private GrantLeases.Grant randomFromReady(StateRecords.Batch batch) {
     long first = batch.offsets().first();
-    return new Command.FromReady(
+    return TestCommands.fromReady(
         batch.id(),
         List.of(
-            new Candidates(random.nextInt(4) - 1, OffsetSet.range(first + random.nextInt(2), 3)),
-            new Candidates(batch.messageGroupHash(), OffsetSet.range(first, 1))),
+            Commands.candidates(
+                random.nextInt(4) - 1, OffsetSet.range(first + random.nextInt(2), 3)),
+            Commands.candidates(batch.messageGroupHash(), OffsetSet.range(first, 1))),
         OffsetSet.of(first + random.nextInt(5)),
         random.nextBoolean()
             ? randomWaits(first)
-            : List.of(new Command.Waits(0, OffsetSet.range(first, 2), List.of())));
+            : List.of(TestCommands.waits(0, OffsetSet.range(first, 2), List.of())));
   }
 
   @Test
@@ -270,7 +277,7 @@ class StateModelTest {
   void keepsOnlyTheLastDigests() {
     var script = new StateScript().raised();
     for (int i = 0; i < 40_000; i++) {
-      script.apply(new Command.AdvanceTime());
+      script.apply(TestCommands.advanceTime());
     }
 
     var digests = script.view.digests();
@@ -292,8 +299,8 @@ class StateModelTest {
     }
   }
 
-  private Command.SendMessages randomBatch(String producer, long sequence) {
-    var runs = new Command.Run[1 + random.nextInt(4)];
+  private PlacedCommand randomBatch(String producer, long sequence) {
+    var runs = new Run[1 + random.nextInt(4)];
     for (int i = 0; i < runs.length; i++) {
       int count = 1 + random.nextInt(5);
       runs[i] =
@@ -304,77 +311,86 @@ class StateModelTest {
     return batch(producer, sequence, runs);
   }
 
-  private Command randomCommand() {
+  private PlacedCommand randomCommand() {
     String topic = random.nextInt(20) == 0 ? "?" : TOPICS[random.nextInt(TOPICS.length)];
     String group = random.nextInt(20) == 0 ? "?" : "g" + random.nextInt(3);
-    var offsets = List.of(new QueueOffset(random.nextInt(4) - 1, random.nextInt(40) - 2));
+    var offsets = List.of(TestCommands.queueOffset(random.nextInt(4) - 1, random.nextInt(40) - 2));
     return switch (random.nextInt(38)) {
       case 35 ->
-          new Command.ImportOffsets(group, topic, random.nextBoolean() ? offsets : List.of());
-      case 36 -> randomRetries(group, topic, random.nextInt(3) - 1, random.nextInt(9));
+          plain(
+              TestCommands.importOffsets(group, topic, random.nextBoolean() ? offsets : List.of()));
+      case 36 -> plain(randomRetries(group, topic, random.nextInt(3) - 1, random.nextInt(9)));
       case 37 ->
-          random.nextBoolean()
-              ? new Command.EndSubscription(group, topic)
-              : new Command.StartOffsets(group, topic, random.nextInt(3) - 1);
-      case 33, 34 -> randomHousekeeping(group);
-      case 30, 31, 32 -> randomOfOffsetGroup(group, topic);
-      case 26, 27 -> randomPlacement(topic);
-      case 28 ->
-          // Always the first group: any other one refuses most commands for topics.
-          new Command.PutBrokerGroups(Spreads.GROUPS.subList(0, random.nextInt(4)), 0);
-      case 29 ->
-          switch (random.nextInt(4)) {
-            case 0, 1 -> new Command.CatalogueFollowed(random.nextInt(6_000));
-            case 2 -> new Command.DeleteTopic(topic, OptionalLong.of(random.nextInt(6_000)));
-            default ->
-                new Command.AdoptMessageIds(
-                    topic,
-                    List.of(
-                        new Command.StoredId(
-                            "c",
-                            "m" + random.nextInt(9),
-                            random.nextInt(2_000_000),
-                            1,
-                            random.nextInt(9),
-                            Optional.empty())));
-          };
-      case 0 ->
-          new Command.CreateTopic(
-              topic,
-              TopicType.ofCode(1 + random.nextInt(5)),
-              random.nextInt(4),
-              random.nextInt(2) * 5_000L);
-      case 1 ->
-          new Command.AlterTopic(
-              topic, OptionalInt.of(random.nextInt(5)), OptionalLong.of(random.nextInt(9_000) - 1));
-      case 2 ->
-          random.nextInt(4) == 0
-              ? new Command.DeleteTopic(topic)
-              : new Command.AlterTopic(topic, OptionalInt.empty(), OptionalLong.empty());
-      case 3 ->
-          new Command.CreateConsumerGroup(
-              group,
+          plain(
               random.nextBoolean()
-                  ? ConsumerGroupSettings.of(ConsumptionKind.OFFSET)
-                  : new ConsumerGroupSettings(
-                      ConsumptionKind.LEASE, random.nextBoolean(), 2, false));
-      case 4 -> new Command.DeleteConsumerGroup(group);
-      case 5 -> new Command.SeekOffsets(group, topic, offsets);
-      case 6, 7 -> new Command.CommitOffsets(group, topic, random.nextInt(3), offsets);
-      case 8, 9 -> new Command.AdvanceTime();
-      case 14 -> new Command.SubscribeGroup(group, topic);
-      case 15, 16 -> randomGrant(group, topic);
-      case 17, 18 -> randomSettlements(group, topic);
+                  ? TestCommands.endSubscription(group, topic)
+                  : TestCommands.startOffsets(group, topic, random.nextInt(3) - 1));
+      case 33, 34 -> plain(randomHousekeeping(group));
+      case 30, 31, 32 -> plain(randomOfOffsetGroup(group, topic));
+      case 26, 27 -> plain(randomPlacement(topic));
+      // Always the first group: any other one refuses most commands for topics.
+      case 28 ->
+          plain(TestCommands.putBrokerGroups(Spreads.GROUPS.subList(0, random.nextInt(4)), 0));
+      case 29 ->
+          plain(
+              switch (random.nextInt(4)) {
+                case 0, 1 -> TestCommands.catalogueFollowed(random.nextInt(6_000));
+                case 2 -> TestCommands.deleteTopic(topic, OptionalLong.of(random.nextInt(6_000)));
+                default ->
+                    TestCommands.adoptMessageIds(
+                        topic,
+                        List.of(
+                            TestCommands.storedId(
+                                "c",
+                                "m" + random.nextInt(9),
+                                random.nextInt(2_000_000),
+                                1,
+                                random.nextInt(9),
+                                Optional.empty())));
+              });
+      case 0 ->
+          plain(
+              TestCommands.createTopic(
+                  topic,
+                  TopicType.ofCode(1 + random.nextInt(5)),
+                  random.nextInt(4),
+                  random.nextInt(2) * 5_000L));
+      case 1 ->
+          plain(
+              TestCommands.alterTopic(
+                  topic,
+                  OptionalInt.of(random.nextInt(5)),
+                  OptionalLong.of(random.nextInt(9_000) - 1)));
+      case 2 ->
+          plain(
+              random.nextInt(4) == 0
+                  ? TestCommands.deleteTopic(topic)
+                  : TestCommands.alterTopic(topic, OptionalInt.empty(), OptionalLong.empty()));
+      case 3 ->
+          plain(
+              TestCommands.createConsumerGroup(
+                  group,
+                  random.nextBoolean()
+                      ? ConsumerGroupSettings.of(ConsumptionKind.OFFSET)
+                      : new ConsumerGroupSettings(
+                          ConsumptionKind.LEASE, random.nextBoolean(), 2, false)));
+      case 4 -> plain(TestCommands.deleteConsumerGroup(group));
+      case 5 -> plain(TestCommands.seekOffsets(group, topic, offsets));
+      case 6, 7 -> plain(TestCommands.commitOffsets(group, topic, random.nextInt(3), offsets));
+      case 8, 9 -> plain(TestCommands.advanceTime());
+      case 14 -> plain(TestCommands.subscribeGroup(group, topic));
+      case 15, 16 -> plain(randomGrant(group, topic));
+      case 17, 18 -> plain(randomSettlements(group, topic));
       case 10, 11 ->
           StateScript.byId(
               "c" + random.nextInt(2), topic, random.nextInt(4) - 1, "m" + random.nextInt(500));
-      case 19 -> new Command.RecallMessage(topic, randomHeld());
-      case 20 -> new Command.EndTransaction(topic, randomHeld(), random.nextBoolean());
+      case 19 -> plain(TestCommands.recallMessage(topic, randomHeld()));
+      case 20 -> plain(TestCommands.endTransaction(topic, randomHeld(), random.nextBoolean()));
       case 21 ->
-          new Command.SendMessages(
-              new Command.ClientMessageIds("c"),
+          TestCommands.placedSend(
+              TestCommands.clientMessageIds("c"),
               List.of(
-                  new Command.Run(
+                  TestCommands.run(
                       topic,
                       random.nextInt(3),
                       1,
@@ -383,18 +399,19 @@ class StateModelTest {
                       List.of("h" + random.nextInt(500)),
                       randomPlacing())));
       case 22 -> randomRelocation();
-      case 24 -> randomFilters(group, topic);
-      case 25 -> new Command.AlterConsumerGroup(group, random.nextInt(9_000) - 1_000);
+      case 24 -> plain(randomFilters(group, topic));
+      case 25 -> plain(TestCommands.alterConsumerGroup(group, random.nextInt(9_000) - 1_000));
       case 23 ->
-          new Command.TrimQueues(
-              List.of(
-                  new Command.Trim(
-                      random.nextInt(6) - 1,
-                      random.nextInt(4) - 1,
-                      random.nextInt(60) - 1,
-                      random.nextBoolean()
-                          ? new Command.BySize(random.nextInt(3) - 1)
-                          : new Command.ByDisk(random.nextInt(9_000) - 1_000))));
+          plain(
+              TestCommands.trimQueues(
+                  List.of(
+                      TestCommands.trim(
+                          random.nextInt(6) - 1,
+                          random.nextInt(4) - 1,
+                          random.nextInt(60) - 1,
+                          random.nextBoolean()
+                              ? TestCommands.bySize(random.nextInt(3) - 1)
+                              : TestCommands.byDisk(random.nextInt(9_000) - 1_000)))));
       default ->
           batch(
               "p" + random.nextInt(3),
@@ -404,61 +421,61 @@ class StateModelTest {
     };
   }
 
-  private Command randomRetries(String group, String topic, int queue, long toOffset) {
-    var retries = new ArrayList<Command.ImportedRetry>();
+  private LogCommand randomRetries(String group, String topic, int queue, long toOffset) {
+    var retries = new ArrayList<ImportRetries.Retry>();
     for (int i = random.nextInt(4); i > 0; i--) {
       retries.add(
-          new Command.ImportedRetry(
+          TestCommands.importedRetry(
               toOffset - random.nextInt(4),
               random.nextInt(9),
               StateScript.time(random.nextInt(20_000)),
               random.nextInt(4) - 1));
     }
-    return new Command.ImportRetries(group, topic, queue, retries);
+    return TestCommands.importRetries(group, topic, queue, retries);
   }
 
-  private Command randomHousekeeping(String group) {
+  private LogCommand randomHousekeeping(String group) {
     int queue = random.nextInt(3) - 1;
     return switch (random.nextInt(4)) {
-      case 0 -> new Command.PauseConsumerGroup(group, random.nextInt(4) == 0);
+      case 0 -> TestCommands.pauseConsumerGroup(group, random.nextInt(4) == 0);
       case 1 ->
-          new Command.TrimQueues(
+          TestCommands.trimQueues(
               List.of(
-                  new Command.Trim(
+                  TestCommands.trim(
                       random.nextInt(6) - 1,
                       queue,
                       random.nextInt(60) - 1,
-                      new Command.ByPurge())));
+                      TestCommands.byPurge())));
       default ->
-          new Command.FinishDeadLetters(
+          TestCommands.finishDeadLetters(
               group,
               queue,
               List.of(
-                  new Command.Candidates(
+                  Commands.candidates(
                       random.nextInt(3),
                       OffsetSet.range(random.nextInt(9), 1 + random.nextInt(4)))),
               random.nextBoolean());
     };
   }
 
-  private Command randomOfOffsetGroup(String group, String topic) {
+  private LogCommand randomOfOffsetGroup(String group, String topic) {
     int queue = random.nextInt(4) - 1;
     long offset = random.nextInt(9) - 1L;
     var owner = new LockOwner("c".repeat(random.nextInt(3)), "h");
     return switch (random.nextInt(7)) {
       case 0 ->
-          new Command.SetOffsets(
-              group, topic, List.of(new Command.Commit(queue, offset, random.nextInt(3) - 1L)));
-      case 1 -> new Command.LockQueues(group, topic, owner, List.of(queue, 0, queue));
-      case 2 -> new Command.UnlockQueues(group, topic, owner, List.of(queue, 0, queue));
-      case 3 -> new Command.OpenGroupTopic(group, random.nextBoolean());
+          TestCommands.setOffsets(
+              group, topic, List.of(TestCommands.commit(queue, offset, random.nextInt(3) - 1L)));
+      case 1 -> TestCommands.lockQueues(group, topic, owner, List.of(queue, 0, queue));
+      case 2 -> TestCommands.unlockQueues(group, topic, owner, List.of(queue, 0, queue));
+      case 3 -> TestCommands.openGroupTopic(group, random.nextBoolean());
       case 4 ->
-          new Command.ConvertConsumerGroup(
+          TestCommands.convertConsumerGroup(
               group,
               ConsumerGroupSettings.of(ConsumptionKind.ofCode(1 + random.nextInt(2))),
               List.of(topic, topic));
       default ->
-          new Command.SendBack(
+          TestCommands.sendBack(
               group,
               topic,
               queue,
@@ -470,7 +487,7 @@ class StateModelTest {
     };
   }
 
-  private Command randomPlacement(String topic) {
+  private LogCommand randomPlacement(String topic) {
     List<String> groups = Spreads.GROUPS.subList(0, random.nextInt(4));
     var homes = new ArrayList<Integer>();
     var heads = new ArrayList<Integer>();
@@ -478,7 +495,7 @@ class StateModelTest {
       homes.add(random.nextInt(20) == 0 ? -1 : random.nextInt(Math.max(1, groups.size())));
       heads.add(random.nextInt(20) == 0 ? 9 : random.nextInt(3) - 1);
     }
-    return new Command.PlaceTopic(
+    return TestCommands.placeTopic(
         topic,
         TopicType.ofCode(1 + random.nextInt(5)),
         random.nextInt(2) * 5_000L,
@@ -500,18 +517,18 @@ class StateModelTest {
   }
 
   /** A relocation of rows that may exist, with addresses that they may have. */
-  private Command randomRelocation() {
+  private PlacedCommand randomRelocation() {
     var from = new BodyAddress(random.nextInt(6_000), random.nextInt(3) * 100);
-    var run = new Command.RunKey(random.nextInt(6), random.nextInt(3), random.nextInt(60) - 1);
-    var held = new Command.HeldKey(random.nextInt(6), randomHeld());
+    var run = TestCommands.runKey(random.nextInt(6), random.nextInt(3), random.nextInt(60) - 1);
+    var held = TestCommands.heldKey(random.nextInt(6), randomHeld());
     int bytes = random.nextInt(5) * 10;
-    return new Command.RelocateBodies(
+    return TestCommands.placedRelocation(
         List.of(
-            new Command.Body(from, random.nextInt(900), bytes, List.of(run, run), List.of(held))));
+            TestCommands.copy(from, random.nextInt(900), bytes, List.of(run, run), List.of(held))));
   }
 
-  private Command.Placing randomPlacing() {
-    return new Command.Placing(
+  private Placing randomPlacing() {
+    return new Placing(
         random.nextInt(3) == 0 ? 0 : StateScript.time(random.nextInt(120_000)),
         random.nextInt(3) == 0,
         random.nextInt(4) == 0 ? random.nextInt(3_000) - 100 : 0);
@@ -522,22 +539,22 @@ class StateModelTest {
   }
 
   /** A random grant, also with random message groups for a FIFO group. */
-  private Command randomGrant(String group, String topic) {
-    var grants = new ArrayList<Command.Grant>();
+  private LogCommand randomGrant(String group, String topic) {
+    var grants = new ArrayList<GrantLeases.Grant>();
     for (int i = random.nextInt(3); i >= 0; i--) {
       var candidates = new ArrayList<Candidates>();
       for (int j = random.nextInt(3); j >= 0; j--) {
-        candidates.add(new Candidates(random.nextInt(3) - 1, randomOffsets()));
+        candidates.add(Commands.candidates(random.nextInt(3) - 1, randomOffsets()));
       }
       long from = random.nextInt(60) - 1L;
       grants.add(
           random.nextInt(3) > 0
-              ? new Command.FromCursor(
+              ? TestCommands.fromCursor(
                   from, from + random.nextInt(30) - 1, candidates, randomWaits(Math.max(0, from)))
-              : new Command.FromReady(
+              : TestCommands.fromReady(
                   randomLease(), candidates, randomOffsets(), randomWaits(random.nextInt(60))));
     }
-    return new Command.GrantLeases(
+    return TestCommands.grantLeases(
         group,
         topic,
         random.nextInt(4) - 1,
@@ -549,18 +566,18 @@ class StateModelTest {
         random.nextInt(4));
   }
 
-  private Command randomSettlements(String group, String topic) {
-    var kinds = LeaseScript.FIRST_SETTLEMENTS.toArray(SettlementKind[]::new);
-    var settlements = new ArrayList<Settlement>();
+  private LogCommand randomSettlements(String group, String topic) {
+    var kinds = LeaseScript.FIRST_SETTLEMENTS.toArray(SettleLeases.Kind[]::new);
+    var settlements = new ArrayList<SettleLeases.Settlement>();
     for (int i = random.nextInt(5); i >= 0; i--) {
       settlements.add(
-          new Settlement(
+          TestCommands.settlement(
               kinds[random.nextInt(kinds.length)],
               randomLease(),
               random.nextBoolean() ? OffsetSet.EMPTY : randomOffsets(),
               1_000 + random.nextInt(1_000) - (random.nextInt(20) == 0 ? 2_000 : 0)));
     }
-    return new Command.SettleLeases(
+    return TestCommands.settleLeases(
         group, topic, Math.max(0, random.nextInt(4) - 2), random.nextInt(4) / 3, settlements);
   }
 
@@ -580,5 +597,9 @@ class StateModelTest {
       next = end + random.nextInt(3);
     }
     return offsets.build();
+  }
+
+  private static PlacedCommand plain(LogCommand command) {
+    return new PlacedCommand(command);
   }
 }

@@ -10,18 +10,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.CheckSchedule;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Placing;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.LiteBinding;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.StoredMessageId;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -42,7 +44,7 @@ class TimeJumpsTest {
 
   @BeforeEach
   void createTopic() {
-    script.at(40 * YEAR).apply(new Command.CreateTopic("t", TopicType.MIXED, 1, RETENTION));
+    script.at(40 * YEAR).apply(TestCommands.createTopic("t", TopicType.MIXED, 1, RETENTION));
   }
 
   @Test
@@ -64,7 +66,7 @@ class TimeJumpsTest {
     pass(MINUTE);
     assertEquals(1, retained());
 
-    expect(Reply.Done.class, script.apply(new Command.ConfirmTime()));
+    expect(Reply.Done.class, script.apply(TestCommands.confirmTime()));
     pass(2 * MINUTE);
 
     assertEquals(0, retained());
@@ -107,7 +109,7 @@ class TimeJumpsTest {
     restartAfter(YEAR);
     restartAfter(MINUTE);
     setClocks(-YEAR);
-    script.apply(new Command.ConfirmTime());
+    script.apply(TestCommands.confirmTime());
 
     pass(RETENTION - 5 * MINUTE);
     assertEquals(1, retained());
@@ -148,7 +150,7 @@ class TimeJumpsTest {
     long stored = script.nowMillis();
 
     follow(YEAR, OptionalLong.of(downSince));
-    script.apply(new Command.ConfirmTime());
+    script.apply(TestCommands.confirmTime());
 
     pass(RETENTION - MINUTE);
     assertEquals(1, retained());
@@ -209,12 +211,12 @@ class TimeJumpsTest {
     send();
     restartAfter(DAY);
     var trim =
-        new Command.TrimQueues(
-            List.of(new Command.Trim(topicId(), 0, 1, new Command.ByDisk(HOUR))));
+        TestCommands.trimQueues(
+            List.of(TestCommands.trim(topicId(), 0, 1, TestCommands.byDisk(HOUR))));
 
     script.apply(trim);
     assertEquals(1, retained());
-    script.apply(new Command.ConfirmTime());
+    script.apply(TestCommands.confirmTime());
     script.apply(trim);
     assertEquals(0, retained());
   }
@@ -229,7 +231,7 @@ class TimeJumpsTest {
     restartAfter(DAY);
     assertEquals(1, lite.lag().lag());
     assertEquals(1, script.view.runs(lite.topicId(), 0, 0, 9).size());
-    script.apply(new Command.ConfirmTime());
+    script.apply(TestCommands.confirmTime());
     pass(MINUTE);
     assertEquals(0, lite.lag().lag());
     assertEquals(List.of(), script.view.runs(lite.topicId(), 0, 0, 9));
@@ -238,13 +240,13 @@ class TimeJumpsTest {
   @Test
   void messagesThatNoFilterWantsOutliveAJump() {
     var settings = new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 17, false, HOUR);
-    script.apply(new Command.CreateConsumerGroup("g", settings));
-    script.apply(new Command.SubscribeGroup("g", "t"));
+    script.apply(TestCommands.createConsumerGroup("g", settings));
+    script.apply(TestCommands.subscribeGroup("g", "t"));
     var filter = new FilterText(FilterText.Kind.TAG, "a");
-    script.apply(new Command.UpdateFilters("g", "t", List.of(filter), List.of(), List.of()));
+    script.apply(TestCommands.updateFilters("g", "t", List.of(filter), List.of(), List.of()));
     send();
-    List<Command.Grant> nothing = List.of(new Command.FromCursor(0, 1, List.of()));
-    script.apply(new Command.GrantLeases("g", "t", 0, 0, "c", "", 1_000, nothing, 1));
+    List<GrantLeases.Grant> nothing = List.of(TestCommands.fromCursor(0, 1, List.of()));
+    script.apply(TestCommands.grantLeases("g", "t", 0, 0, "c", "", 1_000, nothing, 1));
 
     restartAfter(DAY);
     assertEquals(1, unclaimed());
@@ -257,8 +259,8 @@ class TimeJumpsTest {
     var once = new Placing(0, true, 1_000, new CheckSchedule((int) MINUTE, 1), false);
     var stored = expect(Reply.Stored.class, script.apply(batch("p", 1, held("t", 0, 100, once))));
     pass(1_000);
-    var check = new Command.HeardCheck(topicId(), stored.held().get(0).orElseThrow(), 1);
-    script.apply(new Command.HeardChecks(List.of(check)));
+    var check = TestCommands.heardCheck(topicId(), stored.held().get(0).orElseThrow(), 1);
+    script.apply(TestCommands.heardChecks(List.of(check)));
 
     restartAfter(DAY);
     assertEquals(1, script.view.heldCounts().waiting());
@@ -274,18 +276,18 @@ class TimeJumpsTest {
     setClocks(-YEAR);
     script.apply(StateScript.byId("c", "t", 0, "ours"));
 
-    script.apply(new Command.AdoptMessageIds("t", ids(other)));
+    script.apply(TestCommands.adoptMessageIds("t", ids(other)));
     script.apply(StateScript.byId("c", "t", 0, "theirs"));
 
     assertEquals(1, retained());
     assertEquals(
         List.of(other.nowMillis()),
-        ids(script).stream().map(Command.StoredId::timeMillis).distinct().toList());
+        ids(script).stream().map(StoredMessageId::getTimeMillis).distinct().toList());
   }
 
   @Test
   void aRepeatedCommandMovesNothing() {
-    var command = new Command.FollowClocks(0, DAY, OptionalLong.of(script.nowMillis()));
+    var command = TestCommands.followClocks(0, DAY, OptionalLong.of(script.nowMillis()));
 
     script.apply(command);
     script.restart().apply(command);
@@ -311,7 +313,8 @@ class TimeJumpsTest {
   void rejectsImpossibleTimes() {
     for (long millis : List.of(Long.MIN_VALUE, -41 * YEAR, Long.MAX_VALUE)) {
       expectRejected(
-          Rejection.INVALID, script.apply(new Command.FollowClocks(0, millis, OptionalLong.of(0))));
+          Rejection.INVALID,
+          script.apply(TestCommands.followClocks(0, millis, OptionalLong.of(0))));
     }
   }
 
@@ -320,8 +323,8 @@ class TimeJumpsTest {
     var old = new StateScript().raisedTo(6);
 
     expectRejected(
-        Rejection.FEATURE_LEVEL, old.apply(new Command.FollowClocks(0, DAY, OptionalLong.of(0))));
-    expectRejected(Rejection.FEATURE_LEVEL, old.apply(new Command.ConfirmTime()));
+        Rejection.FEATURE_LEVEL, old.apply(TestCommands.followClocks(0, DAY, OptionalLong.of(0))));
+    expectRejected(Rejection.FEATURE_LEVEL, old.apply(TestCommands.confirmTime()));
   }
 
   private void send() {
@@ -353,7 +356,7 @@ class TimeJumpsTest {
   private void follow(long millis, OptionalLong downSince) {
     expect(
         Reply.Done.class,
-        script.apply(new Command.FollowClocks(timeline().version(), millis, downSince)));
+        script.apply(TestCommands.followClocks(timeline().version(), millis, downSince)));
     pass(script.view.applied().timeMillis() - script.nowMillis());
   }
 
@@ -364,7 +367,7 @@ class TimeJumpsTest {
         script.view.nextDueMillis().orElse(Long.MAX_VALUE) <= script.nowMillis();
         steps++) {
       assertTrue(steps < 100, "the deadlines do not end");
-      script.apply(new Command.AdvanceTime());
+      script.apply(TestCommands.advanceTime());
     }
   }
 
@@ -373,7 +376,7 @@ class TimeJumpsTest {
     return bounds.endOffset() - bounds.firstOffset();
   }
 
-  private static List<Command.StoredId> ids(StateScript group) {
+  private static List<StoredMessageId> ids(StateScript group) {
     return group
         .view
         .messageIds(group.view.topic("t").orElseThrow().id(), Optional.empty(), 9)

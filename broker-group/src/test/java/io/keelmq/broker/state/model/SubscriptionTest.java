@@ -7,14 +7,13 @@ import static io.keelmq.broker.state.testing.StateScript.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.FromCursor;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -48,12 +47,13 @@ class SubscriptionTest {
     assertEquals(0, story.ack(lease.id()));
     assertEquals(List.of(), story.ready());
     var old =
-        new Command.SettleLeases(
+        TestCommands.settleLeases(
             "billing",
             "orders",
             0,
             0,
-            List.of(new Settlement(SettlementKind.ACK, lease.id(), OffsetSet.EMPTY, 0)));
+            List.of(
+                TestCommands.settlement(SettleLeases.Kind.ACK, lease.id(), OffsetSet.EMPTY, 0)));
     assertEquals(
         new Reply.Settled(List.of(new Reply.SettledPart(0, Optional.empty(), 0))),
         story.apply(old));
@@ -65,13 +65,13 @@ class SubscriptionTest {
 
   @Test
   void aSeekMovesOnlyTheQueuesItNames() {
-    story.script.apply(new Command.AlterTopic("orders", OptionalInt.of(2), OptionalLong.empty()));
+    story.script.apply(TestCommands.alterTopic("orders", OptionalInt.of(2), OptionalLong.empty()));
     story.sendPlain(4);
     story.grantTo(4);
     story.script.apply(batch("q", 1, run("orders", 1, 5)));
 
     story.script.apply(
-        new Command.SeekOffsets("billing", "orders", List.of(new Command.QueueOffset(1, 3))));
+        TestCommands.seekOffsets("billing", "orders", List.of(TestCommands.queueOffset(1, 3))));
 
     assertEquals(new Cursor(0, 4, 1, 4, 0, 0), story.cursor());
     assertEquals(
@@ -84,14 +84,14 @@ class SubscriptionTest {
     var script = story.script;
     script.apply(batch("q", 1, run("orders", 0, 5)));
     script.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "late", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, true)));
     long late = script.view.consumerGroup("late").orElseThrow().id();
     assertEquals(Optional.empty(), script.view.cursor(late, story.topicId(), 0));
     assertEquals(
         new Reply.Leased(List.of()),
         script.apply(
-            new Command.GrantLeases(
+            TestCommands.grantLeases(
                 "late",
                 "orders",
                 0,
@@ -99,13 +99,15 @@ class SubscriptionTest {
                 "c",
                 "",
                 1_000,
-                List.of(new FromCursor(0, 5, List.of(new Candidates(0, OffsetSet.of(1))))))),
+                List.of(
+                    TestCommands.fromCursor(
+                        0, 5, List.of(Commands.candidates(0, OffsetSet.of(1))))))),
         "it did not subscribe");
 
-    script.apply(new Command.SubscribeGroup("late", "orders"));
-    script.apply(new Command.AlterTopic("orders", OptionalInt.of(2), OptionalLong.empty()));
+    script.apply(TestCommands.subscribeGroup("late", "orders"));
+    script.apply(TestCommands.alterTopic("orders", OptionalInt.of(2), OptionalLong.empty()));
     script.apply(batch("q", 2, run("orders", 0, 1), run("orders", 1, 4)));
-    script.apply(new Command.SubscribeGroup("late", "orders"));
+    script.apply(TestCommands.subscribeGroup("late", "orders"));
 
     assertEquals(5, script.view.cursor(late, story.topicId(), 0).orElseThrow().nextOffset());
     assertEquals(0, script.view.cursor(late, story.topicId(), 1).orElseThrow().nextOffset());
@@ -121,20 +123,20 @@ class SubscriptionTest {
     var script = new StateScript();
     script.topic("orders", 1);
 
-    expect(Reply.Done.class, script.apply(new Command.SubscribeGroup("new", "orders")));
+    expect(Reply.Done.class, script.apply(TestCommands.subscribeGroup("new", "orders")));
 
     assertEquals(
         ConsumerGroupSettings.of(ConsumptionKind.LEASE),
         script.view.consumerGroup("new").orElseThrow().settings());
-    script.apply(new Command.CreateConsumerGroup("reader", ConsumptionKind.OFFSET));
+    script.apply(TestCommands.createConsumerGroup("reader", ConsumptionKind.OFFSET));
     expectRejected(
         Rejection.CONSUMER_GROUP_KIND_CONFLICT,
-        script.apply(new Command.SubscribeGroup("reader", "orders")));
+        script.apply(TestCommands.subscribeGroup("reader", "orders")));
     expectRejected(
-        Rejection.TOPIC_NOT_FOUND, script.apply(new Command.SubscribeGroup("new", "nix")));
+        Rejection.TOPIC_NOT_FOUND, script.apply(TestCommands.subscribeGroup("new", "nix")));
     expectRejected(
         Rejection.ILLEGAL_CONSUMER_GROUP,
-        script.apply(new Command.SubscribeGroup("n w", "orders")));
+        script.apply(TestCommands.subscribeGroup("n w", "orders")));
   }
 
   @Test
@@ -143,17 +145,17 @@ class SubscriptionTest {
     for (int from = 0; from < 2_000; from += 100) {
       var candidates = new ArrayList<Candidates>();
       for (int offset = from; offset < from + 100; offset++) {
-        candidates.add(new Candidates(0, OffsetSet.of(offset)));
+        candidates.add(Commands.candidates(0, OffsetSet.of(offset)));
       }
-      story.grant(new FromCursor(from, from + 100, candidates));
+      story.grant(TestCommands.fromCursor(from, from + 100, candidates));
     }
-    story.script.apply(new Command.SubscribeGroup("other", "orders"));
-    story.script.apply(new Command.DeleteConsumerGroup("billing"));
+    story.script.apply(TestCommands.subscribeGroup("other", "orders"));
+    story.script.apply(TestCommands.deleteConsumerGroup("billing"));
     sweep();
     assertEquals(1, story.script.tables.rows(Table.LEASES), "the other group's cursor");
     assertEquals(OptionalLong.empty(), story.script.view.nextDueMillis());
 
-    story.script.apply(new Command.DeleteTopic("orders"));
+    story.script.apply(TestCommands.deleteTopic("orders"));
     sweep();
     assertEquals(0, story.script.tables.rows(Table.LEASES));
     assertEquals(List.of(), story.script.view.progress("other"));
@@ -172,11 +174,11 @@ class SubscriptionTest {
 
   @Test
   void settingsOfGroupsAreChecked() {
-    for (int attempts : new int[] {0, -1, 1_001}) {
+    for (int attempts : new int[] {-1, 1_001}) {
       expectRejected(
           Rejection.INVALID,
           story.apply(
-              new Command.CreateConsumerGroup(
+              TestCommands.createConsumerGroup(
                   "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, attempts, false))));
     }
     for (var settings :
@@ -185,10 +187,16 @@ class SubscriptionTest {
             new ConsumerGroupSettings(ConsumptionKind.OFFSET, false, 3, false),
             new ConsumerGroupSettings(ConsumptionKind.OFFSET, false, 17, true))) {
       expectRejected(
-          Rejection.INVALID, story.apply(new Command.CreateConsumerGroup("g", settings)));
+          Rejection.INVALID, story.apply(TestCommands.createConsumerGroup("g", settings)));
     }
     var most = new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 1_000, true);
-    expect(Reply.Done.class, story.apply(new Command.CreateConsumerGroup("g", most)));
+    expect(Reply.Done.class, story.apply(TestCommands.createConsumerGroup("g", most)));
     assertEquals(most, story.script.view.consumerGroup("g").orElseThrow().settings());
+    // In the log, 0 attempts stand for the default.
+    var unset = new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 0, false);
+    expect(Reply.Done.class, story.apply(TestCommands.createConsumerGroup("unset", unset)));
+    assertEquals(
+        ConsumerGroupSettings.of(ConsumptionKind.LEASE),
+        story.script.view.consumerGroup("unset").orElseThrow().settings());
   }
 }

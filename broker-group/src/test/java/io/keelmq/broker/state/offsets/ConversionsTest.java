@@ -7,8 +7,7 @@ import static io.keelmq.broker.state.testing.StateScript.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.state.leases.LeaseRowChecks;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Commit;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Limits;
@@ -19,6 +18,7 @@ import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -32,7 +32,7 @@ class ConversionsTest {
 
   private Reply convert(ConsumptionKind kind, String... topics) {
     return script.apply(
-        new Command.ConvertConsumerGroup(
+        TestCommands.convertConsumerGroup(
             "billing", ConsumerGroupSettings.of(kind), List.of(topics)));
   }
 
@@ -40,7 +40,8 @@ class ConversionsTest {
     expect(
         Reply.Done.class,
         script.apply(
-            new Command.SetOffsets("billing", topic, List.of(new Commit(0, offset, epoch)))));
+            TestCommands.setOffsets(
+                "billing", topic, List.of(TestCommands.commit(0, offset, epoch)))));
   }
 
   private List<Long> positions() {
@@ -56,7 +57,7 @@ class ConversionsTest {
 
     expect(Reply.Done.class, convert(ConsumptionKind.OFFSET));
     assertEquals(List.of(2L), positions());
-    commit("orders", 7, Commit.ANY_EPOCH);
+    commit("orders", 7, Commands.ANY_EPOCH);
     expect(Reply.Done.class, convert(ConsumptionKind.LEASE));
 
     assertEquals(7, story.cursor().nextOffset());
@@ -72,10 +73,10 @@ class ConversionsTest {
     var filtered = new LeaseScript(new StateScript().raisedTo(level), false, 3);
     filtered.sendPlain(3);
     var wanted = filtered.candidates(OffsetSet.of(0, 2));
-    filtered.ack(filtered.grant(new Command.FromCursor(0, 3, wanted)).get(0).id());
+    filtered.ack(filtered.grant(TestCommands.fromCursor(0, 3, wanted)).get(0).id());
 
     filtered.apply(
-        new Command.ConvertConsumerGroup(
+        TestCommands.convertConsumerGroup(
             "billing", ConsumerGroupSettings.of(ConsumptionKind.OFFSET), List.of()));
 
     assertEquals(position, filtered.script.view.progress("billing").get(0).committedOffset());
@@ -85,7 +86,7 @@ class ConversionsTest {
   void aRepeatChangesNothing() {
     story.sendPlain(9);
     convert(ConsumptionKind.OFFSET, "orders");
-    commit("orders", 7, Commit.ANY_EPOCH);
+    commit("orders", 7, Commands.ANY_EPOCH);
     long digest = script.state().applied().digest();
 
     expect(Reply.Done.class, convert(ConsumptionKind.OFFSET, "orders"));
@@ -118,12 +119,12 @@ class ConversionsTest {
   void waitsUntilTheRetriesAreConsumed() {
     story.sendPlain(1);
     convert(ConsumptionKind.OFFSET);
-    script.apply(new Command.SendBack("billing", "orders", 0, 0, 1, OptionalLong.of(10)));
+    script.apply(TestCommands.sendBack("billing", "orders", 0, 0, 1, OptionalLong.of(10)));
 
     expectRejected(Rejection.NOT_CONVERTIBLE, convert(ConsumptionKind.LEASE));
     story.at(10).advanceTime();
     expectRejected(Rejection.NOT_CONVERTIBLE, convert(ConsumptionKind.LEASE));
-    commit("%RETRY%billing", 1, Commit.ANY_EPOCH);
+    commit("%RETRY%billing", 1, Commands.ANY_EPOCH);
     expect(Reply.Done.class, convert(ConsumptionKind.LEASE));
 
     assertEquals(Optional.empty(), script.view.topic("%RETRY%billing"));

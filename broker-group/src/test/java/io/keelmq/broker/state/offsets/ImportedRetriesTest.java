@@ -9,8 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.leases.LeaseRowChecks;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.ImportedRetry;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
@@ -26,6 +24,9 @@ import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.Trim;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -55,7 +56,7 @@ class ImportedRetriesTest {
       script.apply(batch("filler", i, run("t", 0, RUN), run("t", 1, 1)));
     }
     done(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 5, true)));
     at = new Subscription(script.view.topic("t").orElseThrow().id(), group().id(), 0);
   }
@@ -71,7 +72,7 @@ class ImportedRetriesTest {
     LeaseRowChecks.check(script.tables);
   }
 
-  private void done(Command command) {
+  private void done(LogCommand command) {
     expect(Reply.Done.class, script.apply(command));
   }
 
@@ -79,30 +80,30 @@ class ImportedRetriesTest {
     return script.view.consumerGroup("g").orElseThrow();
   }
 
-  private static Command offset(long offset) {
-    return new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(0, offset)));
+  private static LogCommand offset(long offset) {
+    return TestCommands.importOffsets("g", "t", List.of(TestCommands.queueOffset(0, offset)));
   }
 
-  private static Command retries(long from, int count, int attempts) {
-    return new Command.ImportRetries(
+  private static LogCommand retries(long from, int count, int attempts) {
+    return TestCommands.importRetries(
         "g",
         "t",
         0,
         LongStream.range(from, from + count)
-            .mapToObj(offset -> new ImportedRetry(offset, attempts, time(5_000), 0))
+            .mapToObj(offset -> TestCommands.importedRetry(offset, attempts, time(5_000), 0))
             .toList());
   }
 
-  private static Command begin(ConsumptionKind kind) {
+  private static LogCommand begin(ConsumptionKind kind) {
     return kind == ConsumptionKind.LEASE
-        ? new Command.SubscribeGroup("g", "t")
-        : new Command.StartOffsets("g", "t", 0);
+        ? TestCommands.subscribeGroup("g", "t")
+        : TestCommands.startOffsets("g", "t", 0);
   }
 
   private void passTo(long millis) {
     script.at(millis);
     while (script.view.nextDueMillis().orElse(Long.MAX_VALUE) <= time(millis)) {
-      done(new Command.AdvanceTime());
+      done(TestCommands.advanceTime());
     }
   }
 
@@ -142,7 +143,7 @@ class ImportedRetriesTest {
   void aReaderTakesTheGroupWithItsFirstCommit() {
     done(offset(7));
 
-    done(new Command.CommitOffsets("g", "t", 0, List.of(new Command.QueueOffset(1, 2))));
+    done(TestCommands.commitOffsets("g", "t", 0, List.of(TestCommands.queueOffset(1, 2))));
 
     assertEquals(List.of(7L, 2L), positions());
   }
@@ -150,7 +151,7 @@ class ImportedRetriesTest {
   @Test
   void aGroupThatWasDeclaredWithKindOffsetCanLease() {
     done(
-        new Command.ConvertConsumerGroup(
+        TestCommands.convertConsumerGroup(
             "g", ConsumerGroupSettings.of(ConsumptionKind.OFFSET), List.of()));
     done(offset(7));
 
@@ -164,12 +165,12 @@ class ImportedRetriesTest {
     done(offset(7));
     done(retries(2, 1, 3));
     script.topic("u", 1);
-    done(new Command.SubscribeGroup("g", "u"));
+    done(TestCommands.subscribeGroup("g", "u"));
     expectRejected(
         Rejection.CONSUMER_GROUP_KIND_CONFLICT, script.apply(begin(ConsumptionKind.OFFSET)));
 
     done(
-        new Command.ConvertConsumerGroup(
+        TestCommands.convertConsumerGroup(
             "g", ConsumerGroupSettings.of(ConsumptionKind.OFFSET), List.of("t")));
 
     passTo(5_000);
@@ -213,11 +214,13 @@ class ImportedRetriesTest {
     story.send(8, 8, 8);
     story.seek(2);
     done(
-        new Command.ImportRetries(
+        TestCommands.importRetries(
             "billing",
             "orders",
             0,
-            List.of(new ImportedRetry(0, 2, time(50), 8), new ImportedRetry(1, 1, 0, 8))));
+            List.of(
+                TestCommands.importedRetry(0, 2, time(50), 8),
+                TestCommands.importedRetry(1, 1, 0, 8))));
     passTo(1);
 
     assertEquals(List.of(), story.grantTo(3));
@@ -250,8 +253,10 @@ class ImportedRetriesTest {
     var story = new LeaseScript(script, false, 5);
     story.sendPlain(3);
     story.seek(3);
-    done(new Command.ImportRetries("billing", "orders", 0, List.of(new ImportedRetry(1, 1, 0, 0))));
-    script.apply(new Command.AlterTopic("orders", OptionalInt.empty(), OptionalLong.of(MINUTE)));
+    done(
+        TestCommands.importRetries(
+            "billing", "orders", 0, List.of(TestCommands.importedRetry(1, 1, 0, 0))));
+    script.apply(TestCommands.alterTopic("orders", OptionalInt.empty(), OptionalLong.of(MINUTE)));
     passTo(HOUR);
     story.nack(story.grantReady().get(0).id(), HOUR);
     passTo(2 * HOUR);
@@ -266,12 +271,12 @@ class ImportedRetriesTest {
 
   @ParameterizedTest
   @MethodSource("dropsOfRetries")
-  void retentionContinuesWhenTheRetriesAreDropped(List<Command> commands) {
+  void retentionContinuesWhenTheRetriesAreDropped(List<LogCommand> commands) {
     beginAgainAtLevelSix();
     importARetryAndExpireAll();
     passTo(HOUR);
 
-    for (Command command : commands) {
+    for (LogCommand command : commands) {
       assertEquals(RUN, firstOffset());
       script.apply(command);
       passTo(HOUR);
@@ -283,15 +288,15 @@ class ImportedRetriesTest {
     assertEquals(List.of(), script.tables.range(Table.CATALOG, kept, Keys.after(kept), 1));
   }
 
-  static List<List<Command>> dropsOfRetries() {
-    Command lease = begin(ConsumptionKind.LEASE);
+  static List<List<LogCommand>> dropsOfRetries() {
+    LogCommand lease = begin(ConsumptionKind.LEASE);
     return List.of(
-        List.of(new Command.EndSubscription("g", "t")),
-        List.of(new Command.DeleteConsumerGroup("g")),
-        List.of(lease, new Command.EndSubscription("g", "t")),
-        List.of(lease, new Command.DeleteConsumerGroup("g")),
+        List.of(TestCommands.endSubscription("g", "t")),
+        List.of(TestCommands.deleteConsumerGroup("g")),
+        List.of(lease, TestCommands.endSubscription("g", "t")),
+        List.of(lease, TestCommands.deleteConsumerGroup("g")),
         List.of(
-            lease, new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, RUN)))));
+            lease, TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, RUN)))));
   }
 
   @Test
@@ -300,12 +305,13 @@ class ImportedRetriesTest {
     done(offset(MESSAGES));
     done(retries(RUN + 2, 1, 3));
     script.apply(
-        new Command.AlterTopic("t", OptionalInt.empty(), OptionalLong.empty(), OptionalLong.of(1)));
+        TestCommands.alterTopic(
+            "t", OptionalInt.empty(), OptionalLong.empty(), OptionalLong.of(1)));
 
-    trim(3 * RUN, new Command.BySize(1));
+    trim(3 * RUN, TestCommands.bySize(1));
     assertEquals(RUN, firstOffset());
-    trim(2 * RUN, new Command.ByPurge());
-    trim(3 * RUN, new Command.BySize(1));
+    trim(2 * RUN, TestCommands.byPurge());
+    trim(3 * RUN, TestCommands.bySize(1));
     assertEquals(3 * RUN, firstOffset());
   }
 
@@ -328,9 +334,10 @@ class ImportedRetriesTest {
     done(offset(RUN + 1));
     done(retries(RUN, 2, 3));
     script.apply(
-        new Command.AlterTopic("t", OptionalInt.empty(), OptionalLong.empty(), OptionalLong.of(1)));
+        TestCommands.alterTopic(
+            "t", OptionalInt.empty(), OptionalLong.empty(), OptionalLong.of(1)));
 
-    trim(2 * RUN, new Command.BySize(1));
+    trim(2 * RUN, TestCommands.bySize(1));
     done(begin(kind));
     passTo(1);
     passTo(MINUTE);
@@ -378,11 +385,11 @@ class ImportedRetriesTest {
   private void importARetryAndExpireAll() {
     done(offset(MESSAGES));
     done(retries(RUN + 2, 1, 3));
-    script.apply(new Command.AlterTopic("t", OptionalInt.empty(), OptionalLong.of(MINUTE)));
+    script.apply(TestCommands.alterTopic("t", OptionalInt.empty(), OptionalLong.of(MINUTE)));
   }
 
-  private void trim(long toOffset, Command.TrimReason reason) {
-    done(new Command.TrimQueues(List.of(new Command.Trim(at.topicId(), 0, toOffset, reason))));
+  private void trim(long toOffset, Trim reason) {
+    done(TestCommands.trimQueues(List.of(TestCommands.trim(at.topicId(), 0, toOffset, reason))));
   }
 
   private long firstOffset() {
@@ -391,7 +398,7 @@ class ImportedRetriesTest {
 
   @Test
   void retriesBeyondALimitAreRefusedOrWait() {
-    done(new Command.SetLimits("pending-per-topic", 150));
+    done(TestCommands.setLimits("pending-per-topic", 150));
     done(offset(MESSAGES));
     done(retries(0, 100, 1));
     done(retries(50, 100, 1));
@@ -420,7 +427,7 @@ class ImportedRetriesTest {
     passTo(5_000);
 
     assertEquals(100, script.view.importedRetries(at));
-    done(new Command.EndSubscription("g", "t"));
+    done(TestCommands.endSubscription("g", "t"));
     assertNothingIsLeftBut(1);
   }
 
@@ -441,7 +448,7 @@ class ImportedRetriesTest {
 
   @ParameterizedTest
   @MethodSource("removals")
-  void aRemovalLeavesNoRowAndNoUse(Command removal) {
+  void aRemovalLeavesNoRowAndNoUse(LogCommand removal) {
     done(offset(7));
     done(retries(0, 100, 1));
     done(retries(100, 100, 1));
@@ -452,11 +459,11 @@ class ImportedRetriesTest {
     assertEquals(Optional.empty(), script.view.refusesOffsets("g"));
   }
 
-  static List<Command> removals() {
+  static List<LogCommand> removals() {
     return List.of(
-        new Command.EndSubscription("g", "t"),
-        new Command.DeleteConsumerGroup("g"),
-        new Command.DeleteTopic("t"));
+        TestCommands.endSubscription("g", "t"),
+        TestCommands.deleteConsumerGroup("g"),
+        TestCommands.deleteTopic("t"));
   }
 
   private void assertNothingIsLeftBut(int rows) {

@@ -5,7 +5,6 @@ import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LockOwner;
@@ -14,6 +13,8 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -35,11 +36,11 @@ class QueueLocksTest {
   private List<Integer> lock(LockOwner owner, Integer... queues) {
     return expect(
             Reply.Locked.class,
-            script.apply(new Command.LockQueues("g", "t", owner, List.of(queues))))
+            script.apply(TestCommands.lockQueues("g", "t", owner, List.of(queues))))
         .queues();
   }
 
-  private List<Effect> effects(Command command) {
+  private List<Effect> effects(LogCommand command) {
     return script.outcome(Optional.empty(), command).effects();
   }
 
@@ -54,7 +55,7 @@ class QueueLocksTest {
     assertEquals(List.of(), lock(SAME_ID, 0, 1));
     script.at(Limits.LOCK_MILLIS);
     assertEquals(List.of(1), lock(SAME_ID, 0, 1));
-    assertTrue(effects(new Command.AdvanceTime()).contains(UNLOCKED), "queue 2 has expired");
+    assertTrue(effects(TestCommands.advanceTime()).contains(UNLOCKED), "queue 2 has expired");
     assertEquals(List.of(0, 2), lock(ANNA, 0, 1, 2));
   }
 
@@ -62,9 +63,9 @@ class QueueLocksTest {
   void onlyTheOwnerUnlocks() {
     lock(ANNA, 0);
 
-    assertEquals(List.of(), effects(new Command.UnlockQueues("g", "t", SAME_ID, List.of(0))));
+    assertEquals(List.of(), effects(TestCommands.unlockQueues("g", "t", SAME_ID, List.of(0))));
     assertEquals(List.of(), lock(SAME_ID, 0));
-    assertEquals(List.of(UNLOCKED), effects(new Command.UnlockQueues("g", "t", ANNA, List.of(0))));
+    assertEquals(List.of(UNLOCKED), effects(TestCommands.unlockQueues("g", "t", ANNA, List.of(0))));
     assertEquals(0, script.tables.rows(Table.DEADLINES));
     assertEquals(List.of(0), lock(SAME_ID, 0));
   }
@@ -73,14 +74,14 @@ class QueueLocksTest {
   void locksEndWithTheirTopicOrGroupAndLeaveNoRow() {
     int rows = script.tables.rows(Table.CATALOG);
     lock(ANNA, 0);
-    script.apply(new Command.DeleteTopic("t"));
+    script.apply(TestCommands.deleteTopic("t"));
     script.topic("t", 3);
     assertEquals(List.of(0), lock(SAME_ID, 0));
-    script.apply(new Command.DeleteConsumerGroup("g"));
+    script.apply(TestCommands.deleteConsumerGroup("g"));
     assertEquals(List.of(0), lock(ANNA, 0));
-    script.apply(new Command.DeleteConsumerGroup("g"));
+    script.apply(TestCommands.deleteConsumerGroup("g"));
 
-    script.at(Limits.LOCK_MILLIS).apply(new Command.AdvanceTime());
+    script.at(Limits.LOCK_MILLIS).apply(TestCommands.advanceTime());
 
     assertEquals(rows, script.tables.rows(Table.CATALOG));
     assertEquals(0, script.tables.rows(Table.DEADLINES));
@@ -91,31 +92,31 @@ class QueueLocksTest {
   void theLockOfARetryQueueOutlastsTheCreationOfItsTopic() {
     assertEquals(
         new Reply.Locked(List.of(0)),
-        script.apply(new Command.LockQueues("g", "%RETRY%g", ANNA, List.of(0, 1))));
-    script.apply(new Command.OpenGroupTopic("g", false));
+        script.apply(TestCommands.lockQueues("g", "%RETRY%g", ANNA, List.of(0, 1))));
+    script.apply(TestCommands.openGroupTopic("g", false));
 
     assertEquals(
         new Reply.Locked(List.of()),
-        script.apply(new Command.LockQueues("g", "%RETRY%g", SAME_ID, List.of(0))));
+        script.apply(TestCommands.lockQueues("g", "%RETRY%g", SAME_ID, List.of(0))));
   }
 
   @Test
   void refusesAGroupThatUsesLeasesAndBadInput() {
-    script.apply(new Command.SubscribeGroup("leases", "t"));
+    script.apply(TestCommands.subscribeGroup("leases", "t"));
     List<Integer> many = IntStream.rangeClosed(0, Limits.MAX_LOCKED_QUEUES).boxed().toList();
     long digest = script.state().applied().digest();
 
     expectRejected(
         Rejection.CONSUMER_GROUP_KIND_CONFLICT,
-        script.apply(new Command.LockQueues("leases", "t", ANNA, List.of(0))));
+        script.apply(TestCommands.lockQueues("leases", "t", ANNA, List.of(0))));
     expectRejected(
         Rejection.TOPIC_NOT_FOUND,
-        script.apply(new Command.LockQueues("g", "u", ANNA, List.of(0))));
-    expectRejected(Rejection.INVALID, script.apply(new Command.LockQueues("g", "t", ANNA, many)));
+        script.apply(TestCommands.lockQueues("g", "u", ANNA, List.of(0))));
+    expectRejected(Rejection.INVALID, script.apply(TestCommands.lockQueues("g", "t", ANNA, many)));
     expectRejected(
         Rejection.INVALID,
         script.apply(
-            new Command.LockQueues("g", "t", new LockOwner("c", "h".repeat(70_000)), List.of(0))));
+            TestCommands.lockQueues("g", "t", new LockOwner("c", "h".repeat(70_000)), List.of(0))));
     assertEquals(digest, script.state().applied().digest());
   }
 }

@@ -11,11 +11,11 @@ import io.keelmq.broker.state.machine.QueueLag;
 import io.keelmq.broker.state.machine.RetryView;
 import io.keelmq.broker.state.machine.RetryView.Stage;
 import io.keelmq.broker.state.model.BodyAddress;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Commit;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
@@ -27,6 +27,8 @@ import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.StateScript.FedCommand;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -53,24 +55,28 @@ class RetriesTest {
     original = runs("t").get(0);
   }
 
-  private static Command retry(String topic, long offset, int times) {
-    return new Command.SendBack("g", topic, 0, offset, times, OptionalLong.of(1_000));
+  private static LogCommand retry(String topic, long offset, int times) {
+    return TestCommands.sendBack("g", topic, 0, offset, times, OptionalLong.of(1_000));
   }
 
-  private void done(Command command) {
+  private void done(LogCommand command) {
     expect(Reply.Done.class, script.apply(command));
   }
 
   private void passTo(long millis) {
-    script.at(millis).apply(new Command.AdvanceTime());
+    script.at(millis).apply(TestCommands.advanceTime());
   }
 
   private void commit(long offset) {
-    done(new Command.SetOffsets("g", RETRIES, List.of(new Commit(0, offset, Commit.ANY_EPOCH))));
+    done(
+        TestCommands.setOffsets(
+            "g", RETRIES, List.of(TestCommands.commit(0, offset, Commands.ANY_EPOCH))));
   }
 
   private void commitOriginals(long offset) {
-    done(new Command.SetOffsets("g", "t", List.of(new Commit(0, offset, Commit.ANY_EPOCH))));
+    done(
+        TestCommands.setOffsets(
+            "g", "t", List.of(TestCommands.commit(0, offset, Commands.ANY_EPOCH))));
   }
 
   private QueueLag queue(String topic) {
@@ -116,7 +122,7 @@ class RetriesTest {
     done(retry(RETRIES, 0, 2));
     script.restart();
     passTo(2_000);
-    done(new Command.SendBack("g", RETRIES, 0, 1, 3, OptionalLong.empty()));
+    done(TestCommands.sendBack("g", RETRIES, 0, 1, 3, OptionalLong.empty()));
 
     assertPointsTo(3, 1, runs(RETRIES).get(0));
     assertPointsTo(3, 2, runs(RETRIES).get(1));
@@ -133,7 +139,7 @@ class RetriesTest {
             .toList());
     assertEquals(2, script.view.heldCounts().waiting());
 
-    script.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 0))));
+    script.apply(TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, 0))));
     done(retry("t", 1, 1));
 
     passTo(1_000);
@@ -166,11 +172,13 @@ class RetriesTest {
     var held = BodyAddresses.held(row.key(), row.value());
     assertEquals(original.address(), held.address());
 
-    done(
-        new Command.RelocateBodies(
-            List.of(
-                new Command.Body(
-                    held.address(), 700, held.bytes(), List.of(), List.of(held.key())))));
+    expect(
+        Reply.Done.class,
+        script.apply(
+            TestCommands.placedRelocation(
+                List.of(
+                    TestCommands.copy(
+                        held.address(), 700, held.bytes(), List.of(), List.of(held.key()))))));
     var copy = new BodyAddress(script.state().applied().index(), 700);
 
     passTo(1_000);
@@ -186,7 +194,7 @@ class RetriesTest {
     passTo(1_000);
     done(retry("t", 1, 1));
 
-    done(new Command.DeleteConsumerGroup("g"));
+    done(TestCommands.deleteConsumerGroup("g"));
     passTo(1_001);
 
     assertEquals(rows, script.tables.rows(Table.CATALOG));
@@ -205,7 +213,7 @@ class RetriesTest {
     expectRejected(Rejection.TOPIC_EXISTS, script.apply(retry("t", 0, 1)));
     commit(1);
     passTo(20_000);
-    done(new Command.DeleteConsumerGroup("g"));
+    done(TestCommands.deleteConsumerGroup("g"));
 
     assertEquals(1, runs(RETRIES).size());
   }
@@ -213,28 +221,25 @@ class RetriesTest {
   @Test
   void anOpenedPartTakesDelayedCopiesAndNoSettings() {
     StateScript third = Spreads.group(2);
-    expect(Reply.Done.class, third.apply(new Command.OpenGroupTopic("g", false)));
+    expect(Reply.Done.class, third.apply(TestCommands.openGroupTopic("g", false)));
 
     assertEquals(List.of(2), third.view.topic(RETRIES).orElseThrow().ownQueues());
     expect(
         Reply.Stored.class,
         third.apply(
-            batch(
-                "p",
-                1,
-                StateScript.held(RETRIES, 2, 100, Command.Placing.at(StateScript.time(5))))));
+            batch("p", 1, StateScript.held(RETRIES, 2, 100, Placing.at(StateScript.time(5))))));
     expectRejected(
         Rejection.INVALID,
-        third.apply(new Command.AlterTopic(RETRIES, OptionalInt.empty(), OptionalLong.of(1))));
+        third.apply(TestCommands.alterTopic(RETRIES, OptionalInt.empty(), OptionalLong.of(1))));
   }
 
   @Test
   void dropsWhatFailsInADeadLetterTopic() {
-    done(new Command.SendBack("g", "t", 0, 0, 0, OptionalLong.empty()));
+    done(TestCommands.sendBack("g", "t", 0, 0, 0, OptionalLong.empty()));
     done(retry("%DLQ%g", 0, 1));
     passTo(1_000);
 
-    done(new Command.SendBack("g", RETRIES, 0, 0, 2, OptionalLong.empty()));
+    done(TestCommands.sendBack("g", RETRIES, 0, 0, 2, OptionalLong.empty()));
 
     assertEquals(1, runs("%DLQ%g").size());
     assertEquals(1, script.view.deadLettersDropped());
@@ -254,7 +259,7 @@ class RetriesTest {
   @Test
   void aFailedMessageCountsOnceAtEachStageAndLeavesNoRow() {
     commitOriginals(0);
-    done(new Command.OpenGroupTopic("g", false));
+    done(TestCommands.openGroupTopic("g", false));
     done(retry("t", 3, 1));
     assertEquals(5, lag("t"));
     commitOriginals(5);
@@ -269,12 +274,12 @@ class RetriesTest {
     assertEquals(
         List.of(0L, 1L), List.of(queue("t").retriesBefore(3), queue("t").retriesBefore(4)));
 
-    done(new Command.SendBack("g", RETRIES, 0, 0, 2, OptionalLong.empty()));
+    done(TestCommands.sendBack("g", RETRIES, 0, 0, 2, OptionalLong.empty()));
     assertEquals(Optional.of(Stage.DEAD_LETTER), stage(3));
 
     done(
-        new Command.FinishDeadLetters(
-            "g", 0, List.of(new Command.Candidates(0, OffsetSet.of(0))), false));
+        TestCommands.finishDeadLetters(
+            "g", 0, List.of(Commands.candidates(0, OffsetSet.of(0))), false));
     commit(1);
     passTo(20_000);
     for (String topic : List.of(RETRIES, "%DLQ%g")) {
@@ -301,14 +306,15 @@ class RetriesTest {
     script.apply(
         switch (action) {
           case "purge" ->
-              new Command.TrimQueues(
-                  List.of(new Command.Trim(id("t"), 0, 2, new Command.ByPurge())));
-          case "reset" -> new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 5)));
-          case "unsubscribe" -> new Command.EndSubscription("g", "t");
-          case "delete" -> new Command.DeleteTopic("t");
+              TestCommands.trimQueues(
+                  List.of(TestCommands.trim(id("t"), 0, 2, TestCommands.byPurge())));
+          case "reset" ->
+              TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, 5)));
+          case "unsubscribe" -> TestCommands.endSubscription("g", "t");
+          case "delete" -> TestCommands.deleteTopic("t");
           default ->
-              new Command.TrimQueues(
-                  List.of(new Command.Trim(id("t"), 0, 5, new Command.ByDisk(0))));
+              TestCommands.trimQueues(
+                  List.of(TestCommands.trim(id("t"), 0, 5, TestCommands.byDisk(0))));
         });
     passTo(2_000);
 
@@ -321,7 +327,7 @@ class RetriesTest {
   void manyRetriesAreDroppedInStepsThatSpareALaterOne() {
     script.apply(batch("p", 2, run("t", 0, 300)));
     IntStream.range(0, 300).forEach(offset -> done(retry("t", offset, 1)));
-    script.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 300))));
+    script.apply(TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, 300))));
     done(retry("t", 299, 1));
 
     passTo(1);
@@ -338,11 +344,11 @@ class RetriesTest {
   void noCommitPassesAReservedRetryUntilItIsConsumedOrMoved() {
     IntStream.range(0, 3).forEach(offset -> done(retry("t", offset, 1)));
     passTo(1_000);
-    done(new Command.MarkRetries("g", List.of(1L, 2L, 9L, -1L), false));
+    done(TestCommands.markRetries("g", List.of(1L, 2L, 9L, -1L), false));
 
     commit(3);
     assertEquals(OptionalLong.of(1), script.view.committed("g", id(RETRIES), 0));
-    done(new Command.MarkRetries("g", List.of(1L), true));
+    done(TestCommands.markRetries("g", List.of(1L), true));
     commit(3);
     assertEquals(OptionalLong.of(2), script.view.committed("g", id(RETRIES), 0));
 
@@ -352,12 +358,12 @@ class RetriesTest {
     assertPointsTo(2, 1, script.view.runs(id(RETRIES), 0, 3, 1).get(0));
   }
 
-  private Command handOver(String topic, String obstacle, Long... offsets) {
-    return new Command.HandOver("g", id(topic), 0, List.of(offsets), obstacle);
+  private LogCommand handOver(String topic, String obstacle, Long... offsets) {
+    return TestCommands.handOver("g", id(topic), 0, List.of(offsets), obstacle);
   }
 
-  private static Command filters(String... tags) {
-    return new Command.SetMemberFilters(
+  private static LogCommand filters(String... tags) {
+    return TestCommands.setMemberFilters(
         "g", "t", Stream.of(tags).map(tag -> new FilterText(FilterText.Kind.TAG, tag)).toList());
   }
 
@@ -430,7 +436,7 @@ class RetriesTest {
     commitOriginals(0);
     done(filters("a", "b"));
 
-    done(new Command.EndSubscription("g", "t"));
+    done(TestCommands.endSubscription("g", "t"));
     done(filters("a", "b"));
 
     assertEquals(List.of(), storedFilters());
@@ -446,9 +452,8 @@ class RetriesTest {
 
   @Test
   void aClientsDelayedCopyIsLagOfTheRetryTopic() {
-    done(new Command.OpenGroupTopic("g", false));
-    script.apply(
-        batch("p", 2, StateScript.held(RETRIES, 0, 100, Command.Placing.at(StateScript.time(5)))));
+    done(TestCommands.openGroupTopic("g", false));
+    script.apply(batch("p", 2, StateScript.held(RETRIES, 0, 100, Placing.at(StateScript.time(5)))));
 
     assertEquals(1, queue(RETRIES).retrying());
     passTo(5);
@@ -462,12 +467,12 @@ class RetriesTest {
     old.apply(batch("p", 1, run("t", 0, 1)));
     long topicId = old.view.topic("t").orElseThrow().id();
     old.apply(retry("t", 0, 1));
-    old.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 1))));
+    old.apply(TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, 1))));
     expectRejected(
-        Rejection.FEATURE_LEVEL, old.apply(new Command.MarkRetries("g", List.of(0L), true)));
+        Rejection.FEATURE_LEVEL, old.apply(TestCommands.markRetries("g", List.of(0L), true)));
     assertEquals(Optional.empty(), old.view.retries("g").of(topicId, 0, 0));
 
-    old.raised().at(1_000).apply(new Command.AdvanceTime());
+    old.raised().at(1_000).apply(TestCommands.advanceTime());
 
     assertEquals(Stage.DUE, old.view.retries("g").of(topicId, 0, 0).orElseThrow().stage());
   }

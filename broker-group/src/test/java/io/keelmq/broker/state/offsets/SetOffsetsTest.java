@@ -8,14 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.QueueLag;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Commit;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.SetOffsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -32,8 +33,8 @@ class SetOffsetsTest {
     script.apply(batch("p", 1, run("t", 0, 9), run("t", 1, 9, 500)));
   }
 
-  private void set(Commit... commits) {
-    expect(Reply.Done.class, script.apply(new Command.SetOffsets("g", "t", List.of(commits))));
+  private void set(SetOffsets.Commit... commits) {
+    expect(Reply.Done.class, script.apply(TestCommands.setOffsets("g", "t", List.of(commits))));
   }
 
   private List<Long> lags() {
@@ -44,21 +45,25 @@ class SetOffsetsTest {
 
   @Test
   void lowersAnOffsetAndSkipsOneBeyondTheEnd() {
-    set(new Commit(0, 7, Commit.ANY_EPOCH), new Commit(1, 8, Commit.ANY_EPOCH));
-    set(new Commit(1, 10, Commit.ANY_EPOCH), new Commit(0, 4, Commit.ANY_EPOCH));
+    set(
+        TestCommands.commit(0, 7, Commands.ANY_EPOCH),
+        TestCommands.commit(1, 8, Commands.ANY_EPOCH));
+    set(
+        TestCommands.commit(1, 10, Commands.ANY_EPOCH),
+        TestCommands.commit(0, 4, Commands.ANY_EPOCH));
 
     assertEquals(List.of(5L, 1L), lags());
   }
 
   @Test
   void aResetFencesCommitsOfTheEarlierEpoch() {
-    set(new Commit(0, 7, 0));
+    set(TestCommands.commit(0, 7, 0));
     var reset =
         script.outcome(
             Optional.empty(),
-            new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 2))));
+            TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, 2))));
 
-    set(new Commit(0, 8, 0), new Commit(1, 3, 1));
+    set(TestCommands.commit(0, 8, 0), TestCommands.commit(1, 3, 1));
 
     assertEquals(List.of(7L, 6L), lags());
     assertTrue(reset.effects().stream().anyMatch(Effect.OffsetsReset.class::isInstance));
@@ -67,22 +72,22 @@ class SetOffsetsTest {
   @Test
   void takesALeaseGroupOnlyWhileItIsUnused() {
     script.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 3, false)));
-    script.apply(new Command.SubscribeGroup("used", "t"));
+    script.apply(TestCommands.subscribeGroup("used", "t"));
 
-    set(new Commit(0, 1, 0));
+    set(TestCommands.commit(0, 1, 0));
 
     assertEquals(ConsumptionKind.OFFSET, script.view.consumerGroup("g").orElseThrow().kind());
     expectRejected(
         Rejection.CONSUMER_GROUP_KIND_CONFLICT,
-        script.apply(new Command.SetOffsets("used", "t", List.of(new Commit(0, 1, 0)))));
+        script.apply(TestCommands.setOffsets("used", "t", List.of(TestCommands.commit(0, 1, 0)))));
   }
 
   @Test
   void anAddedQueueHasOffsetZeroAndAnOlderOneHasNone() {
-    set(new Commit(0, 1, 0));
-    script.apply(new Command.AlterTopic("t", OptionalInt.of(3), OptionalLong.empty()));
+    set(TestCommands.commit(0, 1, 0));
+    script.apply(TestCommands.alterTopic("t", OptionalInt.of(3), OptionalLong.empty()));
     long topicId = script.view.topic("t").orElseThrow().id();
 
     assertEquals(OptionalLong.empty(), script.view.committed("g", topicId, 1));

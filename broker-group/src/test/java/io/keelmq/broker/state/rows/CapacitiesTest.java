@@ -12,23 +12,25 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.CapacityUse;
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Placing;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class CapacitiesTest {
 
-  private static final Command TOPIC = new Command.CreateTopic("new", TopicType.NORMAL, 1, 0);
-  private static final Command GROUP =
-      new Command.CreateConsumerGroup("new", ConsumptionKind.LEASE);
+  private static final LogCommand TOPIC = TestCommands.createTopic("new", TopicType.NORMAL, 1, 0);
+  private static final LogCommand GROUP =
+      TestCommands.createConsumerGroup("new", ConsumptionKind.LEASE);
 
   private final StateScript script = new StateScript();
   private final Counters counters = new Counters(script.tables);
@@ -70,12 +72,12 @@ class CapacitiesTest {
     assertReached("pending-per-topic", fail("bad", 2));
     assertEquals(new CapacityUse(2, "%RETRY%bad"), use(Capacity.PENDING_PER_TOPIC));
     expect(Reply.Done.class, fail("good", 2));
-    Command.Run delayed = held("t", 0, 0, Placing.at(time(50)));
+    Run delayed = held("t", 0, 0, Placing.at(time(50)));
     assertReached("pending-per-topic", script.apply(batch("p", 2, delayed, delayed, delayed)));
     expect(Reply.Stored.class, script.apply(batch("p", 2, delayed)));
     set("pending", 4);
     assertReached("pending", fail("good", 1));
-    script.at(50).apply(new Command.AdvanceTime());
+    script.at(50).apply(TestCommands.advanceTime());
     expect(Reply.Done.class, fail("bad", 2));
   }
 
@@ -136,11 +138,11 @@ class CapacitiesTest {
   }
 
   private Reply set(String name, long value) {
-    return script.apply(new Command.SetLimits(name, value));
+    return script.apply(TestCommands.setLimits(name, value));
   }
 
   private Reply fail(String group, long offset) {
-    return script.apply(new Command.SendBack(group, "t", 0, offset, 1, OptionalLong.of(50)));
+    return script.apply(TestCommands.sendBack(group, "t", 0, offset, 1, OptionalLong.of(50)));
   }
 
   private CapacityUse use(Capacity capacity) {

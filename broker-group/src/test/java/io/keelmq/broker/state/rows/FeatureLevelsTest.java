@@ -8,8 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.RaiseLevel;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
@@ -17,6 +15,7 @@ import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,33 +52,33 @@ class FeatureLevelsTest {
 
   @Test
   void risesByOneAndKeepsWhoRaisedItWhereOverARestart() {
-    expect(Reply.Done.class, script.apply(new RaiseLevel(2, "0.2.0")));
+    expect(Reply.Done.class, script.apply(TestCommands.raiseLevel(2, "0.2.0")));
 
     Features two = script.view.features();
     assertEquals(2, two.level());
     assertEquals("0.2.0", two.raisedBy());
     assertEquals(script.view.applied().index(), two.raisedAt());
     assertTrue(two.allows(Feature.RETENTION_BY_SIZE));
-    expect(Reply.Done.class, script.restart().apply(new RaiseLevel(3, "0.3.0")));
+    expect(Reply.Done.class, script.restart().apply(TestCommands.raiseLevel(3, "0.3.0")));
     assertEquals(3, script.view.features().level());
   }
 
   @Test
   void leavesNoLevelOut() {
-    expectRejected(Rejection.FEATURE_LEVEL, script.apply(new RaiseLevel(3, "0.3.0")));
+    expectRejected(Rejection.FEATURE_LEVEL, script.apply(TestCommands.raiseLevel(3, "0.3.0")));
 
     assertEquals(1, script.view.features().level());
   }
 
   @Test
   void neverFallsAndARepeatChangesNothing() {
-    script.apply(new RaiseLevel(2, "0.2.0"));
-    script.apply(new RaiseLevel(3, "0.3.0"));
+    script.apply(TestCommands.raiseLevel(2, "0.2.0"));
+    script.apply(TestCommands.raiseLevel(3, "0.3.0"));
     Features before = script.view.features();
     long digest = script.view.applied().digest();
 
-    expect(Reply.Done.class, script.apply(new RaiseLevel(2, "0.2.0")));
-    expect(Reply.Done.class, script.apply(new RaiseLevel(3, "0.4.0")));
+    expect(Reply.Done.class, script.apply(TestCommands.raiseLevel(2, "0.2.0")));
+    expect(Reply.Done.class, script.apply(TestCommands.raiseLevel(3, "0.4.0")));
 
     assertEquals(before, script.view.features());
     assertEquals(digest, script.view.applied().digest());
@@ -88,8 +87,8 @@ class FeatureLevelsTest {
   @Test
   void isPartOfTheDigest() {
     var other = new StateScript();
-    script.apply(new RaiseLevel(2, "0.2.0"));
-    other.apply(new Command.AdvanceTime());
+    script.apply(TestCommands.raiseLevel(2, "0.2.0"));
+    other.apply(TestCommands.advanceTime());
 
     assertNotEquals(other.view.applied().digest(), script.view.applied().digest());
   }
@@ -111,8 +110,9 @@ class FeatureLevelsTest {
   void refusesWhatTheGroupHasNotReachedAlsoWithAnOrigin() {
     var origin = new CommandOrigin(1, 1);
 
-    expectRejected(Rejection.FEATURE_LEVEL, script.apply(origin, new RaiseLevel(4, "0.4.0")));
-    script.apply(new RaiseLevel(2, "0.2.0"));
+    expectRejected(
+        Rejection.FEATURE_LEVEL, script.apply(origin, TestCommands.raiseLevel(4, "0.4.0")));
+    script.apply(TestCommands.raiseLevel(2, "0.2.0"));
 
     assertEquals(2, script.view.features().level());
   }

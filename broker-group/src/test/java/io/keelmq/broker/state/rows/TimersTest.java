@@ -8,15 +8,16 @@ import static io.keelmq.broker.state.testing.StateScript.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Placing;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Seeds;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -37,7 +38,7 @@ class TimersTest {
     flood(3_000);
     delay("other", 1_500);
     script.apply(batch("p", ++sequence, run("other", 0, 1)));
-    script.apply(new Command.SendBack("g", "other", 0, 0, 1, OptionalLong.of(1_500)));
+    script.apply(TestCommands.sendBack("g", "other", 0, 0, 1, OptionalLong.of(1_500)));
 
     advance(1_499);
     assertEquals(1, end("other"));
@@ -77,7 +78,7 @@ class TimersTest {
             ++sequence,
             IntStream.range(0, 1_000)
                 .mapToObj(queue -> run("wide", queue, 1))
-                .toArray(Command.Run[]::new)));
+                .toArray(Run[]::new)));
     delay("other", 600_000);
 
     advance(600_000);
@@ -102,7 +103,7 @@ class TimersTest {
       sent.add(new Sent(millis, delay("t", millis)));
       if (random.nextInt(10) == 0) {
         HeldId recalled = sent.remove(random.nextInt(sent.size())).id();
-        expect(Reply.Done.class, script.apply(new Command.RecallMessage("t", recalled)));
+        expect(Reply.Done.class, script.apply(TestCommands.recallMessage("t", recalled)));
       }
     }
 
@@ -126,7 +127,7 @@ class TimersTest {
     topics(6, "flood");
     flood(1_000);
 
-    script.at(500).apply(new Command.DeleteTopic("flood"));
+    script.at(500).apply(TestCommands.deleteTopic("flood"));
     drain(500);
 
     assertEquals(0, script.tables.rows(Table.DEADLINES) + script.tables.rows(Table.HELD));
@@ -152,7 +153,7 @@ class TimersTest {
   }
 
   private void advance(long millis) {
-    script.at(millis).apply(new Command.AdvanceTime());
+    script.at(millis).apply(TestCommands.advanceTime());
   }
 
   private void drain(long millis) {

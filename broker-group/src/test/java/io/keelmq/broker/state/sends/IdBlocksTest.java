@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.MessageIdPage;
@@ -21,6 +21,7 @@ import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.StateScript.FedCommand;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -84,9 +85,9 @@ class IdBlocksTest {
     script.raised();
     send("block");
 
-    script.at(Limits.MESSAGE_ID_MILLIS - 1).apply(new Command.AdvanceTime());
+    script.at(Limits.MESSAGE_ID_MILLIS - 1).apply(TestCommands.advanceTime());
     assertEquals(List.of("0 again", "1 again"), send("row", "block"));
-    script.at(Limits.MESSAGE_ID_MILLIS).apply(new Command.AdvanceTime());
+    script.at(Limits.MESSAGE_ID_MILLIS).apply(TestCommands.advanceTime());
 
     assertEquals(0, script.tables.rows(Table.DEDUP));
     assertEquals(0, new Counters(script.tables).get(Counters.MESSAGE_IDS));
@@ -125,12 +126,12 @@ class IdBlocksTest {
   void readsABlockOnceForAllOfItsIds() {
     script.raised();
     var adoption =
-        new Command.AdoptMessageIds(
+        TestCommands.adoptMessageIds(
             "t",
             IntStream.range(0, 500)
                 .mapToObj(
                     i ->
-                        new Command.StoredId(
+                        TestCommands.storedId(
                             "c", "m" + i, script.nowMillis(), 0, i, Optional.empty()))
                 .toList());
     expect(Reply.Done.class, script.apply(adoption));
@@ -148,10 +149,10 @@ class IdBlocksTest {
     var pending = Optional.of(new HeldId(7, 40));
     var ids =
         List.of(
-            new Command.StoredId("c", "stored", script.nowMillis() - 5, 3, 9, Optional.empty()),
-            new Command.StoredId("c", "größe", script.nowMillis(), 0, Reply.Stored.HELD, pending));
+            TestCommands.storedId("c", "stored", script.nowMillis() - 5, 3, 9, Optional.empty()),
+            TestCommands.storedId("c", "größe", script.nowMillis(), 0, Reply.Stored.HELD, pending));
 
-    expect(Reply.Done.class, script.apply(new Command.AdoptMessageIds("t", ids)));
+    expect(Reply.Done.class, script.apply(TestCommands.adoptMessageIds("t", ids)));
 
     assertEquals(ids, page(Optional.empty(), 9).ids());
   }
@@ -161,10 +162,10 @@ class IdBlocksTest {
     script.raised();
     new Counters(script.tables).add(Counters.MESSAGE_IDS, Capacity.MESSAGE_IDS.fixed() / 2);
     long oldMillis = script.restart().nowMillis() - Limits.DEDUP_MIN_MILLIS;
-    var old = new Command.StoredId("c", "old", oldMillis, 0, 1, Optional.empty());
-    var young = new Command.StoredId("c", "young", oldMillis + 1, 0, 2, Optional.empty());
+    var old = TestCommands.storedId("c", "old", oldMillis, 0, 1, Optional.empty());
+    var young = TestCommands.storedId("c", "young", oldMillis + 1, 0, 2, Optional.empty());
 
-    script.apply(new Command.AdoptMessageIds("t", List.of(old, young)));
+    script.apply(TestCommands.adoptMessageIds("t", List.of(old, young)));
 
     assertEquals(List.of(young), page(Optional.empty(), 9).ids());
   }
@@ -173,7 +174,10 @@ class IdBlocksTest {
   void pagesListEachIdOnceAcrossAnEntryThatRaisesTheLevel() {
     send("a", "b");
     script.entry(
-        Stream.of(byId("c", "t", 0, "c"), new Command.RaiseLevel(5, "x"), byId("c", "t", 0, "d"))
+        Stream.of(
+                byId("c", "t", 0, "c"),
+                new PlacedCommand(TestCommands.raiseLevel(5, "x")),
+                byId("c", "t", 0, "d"))
             .map(command -> new FedCommand(Optional.empty(), command))
             .toList());
     script.at(1);
@@ -184,7 +188,7 @@ class IdBlocksTest {
       MessageIdPage page = new MessageIdPage(List.of(), Optional.empty(), false);
       while (!page.complete()) {
         page = page(page.last(), limit);
-        page.ids().forEach(id -> listed.add(id.messageId()));
+        page.ids().forEach(id -> listed.add(id.getMessageId()));
       }
       assertEquals(List.of("a", "b", "c", "d", "e", "f", "g"), listed);
     }

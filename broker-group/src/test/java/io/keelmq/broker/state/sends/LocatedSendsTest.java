@@ -6,14 +6,16 @@ import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static io.keelmq.broker.state.testing.StateScript.offsets;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.SendMessages;
 import java.util.Collections;
 import java.util.List;
 import java.util.OptionalInt;
@@ -34,7 +36,7 @@ class LocatedSendsTest {
   void anIdleGroupForgetsAnIdOnTimeFromLevelSixOn(int level, long offset) {
     var idle = new StateScript().raisedTo(level);
     idle.topic("t", 1);
-    Command send = byId("c", "t", 0, "m");
+    PlacedCommand send = byId("c", "t", 0, "m");
     idle.at(0).apply(send);
 
     assertEquals(List.of(0L), offsets(idle.at(Limits.MESSAGE_ID_MILLIS - 1).apply(send)));
@@ -44,7 +46,7 @@ class LocatedSendsTest {
 
   @Test
   void eachRunCanHaveItsOwnClient() {
-    var ids = new Command.ClientMessageIds("a", List.of("b", "a"), OptionalLong.empty());
+    var ids = TestCommands.clientMessageIds("a", List.of("b", "a"), OptionalLong.empty());
 
     assertEquals(List.of(0L, 1L, 0L), offsets(script.apply(send(ids, 3))));
     assertEquals(List.of(1L), offsets(script.apply(byId("b", "t", 0, "m"))));
@@ -53,7 +55,7 @@ class LocatedSendsTest {
 
   @Test
   void aGrowthIsRecordedAndRejectsSendsOfTheVersionBefore() {
-    var ids = new Command.ClientMessageIds("c", List.of(), OptionalLong.of(topic.version()));
+    var ids = TestCommands.clientMessageIds("c", List.of(), OptionalLong.of(topic.version()));
 
     script.at(5).apply(Spreads.place("t", Spreads.even(0, 0, 6), topic.version()));
 
@@ -65,7 +67,7 @@ class LocatedSendsTest {
 
   @Test
   void aGrowthHasTheTimeOfDayBecauseOtherGroupsJudgeItsAge() {
-    script.apply(new Command.FollowClocks(0, 3_600_000, OptionalLong.empty()));
+    script.apply(TestCommands.followClocks(0, 3_600_000, OptionalLong.empty()));
 
     script.at(5).apply(Spreads.place("t", Spreads.even(0, 0, 6), topic.version()));
 
@@ -92,11 +94,11 @@ class LocatedSendsTest {
   }
 
   private Reply locate(int queue, int heads, OptionalInt position) {
-    return script.apply(new Command.LocateSend("t", queue, heads, "c", "m", position));
+    return script.apply(TestCommands.locateSend("t", queue, heads, "c", "m", position));
   }
 
-  private static Command send(Command.ClientMessageIds ids, int runs) {
-    return new Command.SendMessages(
+  private static PlacedCommand send(SendMessages ids, int runs) {
+    return TestCommands.placedSend(
         ids, Collections.nCopies(runs, byId("c", "t", 0, "m").runs().get(0)));
   }
 }

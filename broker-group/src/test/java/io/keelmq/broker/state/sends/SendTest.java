@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
@@ -22,6 +21,7 @@ import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.StateScript.FedCommand;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -149,7 +149,7 @@ class SendTest {
   @Test
   void recognizesARepeatAfterItsTopicIsGone() {
     script.apply(batch("p", 1, run("orders", 0, 1)));
-    script.apply(new Command.DeleteTopic("orders"));
+    script.apply(TestCommands.deleteTopic("orders"));
 
     assertEquals(
         new Reply.Stored(List.of(0), List.of(0L), true),
@@ -179,12 +179,12 @@ class SendTest {
     script.apply(byId("c", "orders", 0, "m1"));
 
     var mixed =
-        new Command.SendMessages(
-            new Command.ClientMessageIds("c"),
+        TestCommands.placedSend(
+            TestCommands.clientMessageIds("c"),
             List.of(
-                new Command.Run("orders", 0, 1, 100, 10, List.of("m1")),
-                new Command.Run("orders", 0, 1, 110, 10, List.of("m2")),
-                new Command.Run("orders", 0, 1, 120, 10, List.of("m2"))));
+                TestCommands.run("orders", 0, 1, 100, 10, List.of("m1")),
+                TestCommands.run("orders", 0, 1, 110, 10, List.of("m2")),
+                TestCommands.run("orders", 0, 1, 120, 10, List.of("m2"))));
 
     assertEquals(
         new Reply.Stored(List.of(0, 0, 0), List.of(0L, 1L, 1L), false), script.apply(mixed));
@@ -236,18 +236,18 @@ class SendTest {
     expectRejected(Rejection.INVALID, script.apply(byId("c", "orders", 0, "m".repeat(129))));
     expectRejected(Rejection.INVALID, script.apply(byId("c".repeat(256), "orders", 0, "m")));
     var two =
-        new Command.SendMessages(
-            new Command.ClientMessageIds("c"),
-            List.of(new Command.Run("orders", 0, 2, 100, 20, List.of("a", "b"))));
+        TestCommands.placedSend(
+            TestCommands.clientMessageIds("c"),
+            List.of(TestCommands.run("orders", 0, 2, 100, 20, List.of("a", "b"))));
     expectRejected(Rejection.INVALID, script.apply(two));
   }
 
   @Test
   void storesABatchWithOneIdOnceAtConsecutiveOffsets() {
     var batch =
-        new Command.SendMessages(
-            new Command.ClientMessageIds("c"),
-            List.of(new Command.Run("orders", 0, 3, 100, 30, List.of("batch"))));
+        TestCommands.placedSend(
+            TestCommands.clientMessageIds("c"),
+            List.of(TestCommands.run("orders", 0, 3, 100, 30, List.of("batch"))));
     script.raised();
 
     assertEquals(new Reply.Stored(List.of(0), List.of(0L), false), script.apply(batch));

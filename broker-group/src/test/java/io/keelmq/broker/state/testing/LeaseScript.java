@@ -1,16 +1,18 @@
 package io.keelmq.broker.state.testing;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.v1.log.Candidates;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -30,8 +32,8 @@ public final class LeaseScript {
   public static final long INVISIBLE_MILLIS = 30_000;
 
   /** Those that every feature level has. */
-  public static final List<SettlementKind> FIRST_SETTLEMENTS =
-      List.copyOf(EnumSet.range(SettlementKind.ACK, SettlementKind.DISOWN));
+  public static final List<SettleLeases.Kind> FIRST_SETTLEMENTS =
+      List.copyOf(EnumSet.range(SettleLeases.Kind.ACK, SettleLeases.Kind.DISOWN));
 
   public final StateScript script;
   private final Map<Long, Long> messageGroups = new HashMap<>();
@@ -46,9 +48,9 @@ public final class LeaseScript {
     this.script = script;
     script.topic(TOPIC, 1);
     apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             GROUP, new ConsumerGroupSettings(ConsumptionKind.LEASE, fifo, maxAttempts, false)));
-    apply(new Command.SubscribeGroup(GROUP, TOPIC));
+    apply(TestCommands.subscribeGroup(GROUP, TOPIC));
   }
 
   public LeaseScript at(long millis) {
@@ -56,7 +58,11 @@ public final class LeaseScript {
     return this;
   }
 
-  public Reply apply(Command command) {
+  public Reply apply(LogCommand command) {
+    return apply(new PlacedCommand(command));
+  }
+
+  private Reply apply(PlacedCommand command) {
     last = script.outcome(Optional.empty(), command);
     return last.reply();
   }
@@ -87,7 +93,7 @@ public final class LeaseScript {
 
   public List<Reply.Lease> grantFrom(long fromOffset, long toOffset) {
     return grant(
-        new Command.FromCursor(
+        TestCommands.fromCursor(
             fromOffset,
             toOffset,
             fromOffset < toOffset
@@ -97,18 +103,18 @@ public final class LeaseScript {
 
   /** Grants all messages that are ready for redelivery. */
   public List<Reply.Lease> grantReady() {
-    var grants = new ArrayList<Command.Grant>();
+    var grants = new ArrayList<GrantLeases.Grant>();
     for (StateRecords.Batch batch : ready()) {
-      grants.add(new Command.FromReady(batch.id(), candidates(batch.offsets()), OffsetSet.EMPTY));
+      grants.add(TestCommands.fromReady(batch.id(), candidates(batch.offsets()), OffsetSet.EMPTY));
     }
-    return grant(grants.toArray(new Command.Grant[0]));
+    return grant(grants.toArray(new GrantLeases.Grant[0]));
   }
 
-  public List<Reply.Lease> grant(Command.Grant... grants) {
+  public List<Reply.Lease> grant(GrantLeases.Grant... grants) {
     return StateScript.expect(
             Reply.Leased.class,
             apply(
-                new Command.GrantLeases(
+                TestCommands.grantLeases(
                     GROUP,
                     TOPIC,
                     0,
@@ -128,52 +134,52 @@ public final class LeaseScript {
             byGroup.merge(
                 messageGroups.getOrDefault(offset, 0L), OffsetSet.of(offset), OffsetSet::plus));
     return byGroup.entrySet().stream()
-        .map(entry -> new Candidates(entry.getKey(), entry.getValue()))
+        .map(entry -> Commands.candidates(entry.getKey(), entry.getValue()))
         .toList();
   }
 
   /** Returns the number of acknowledged messages. */
   public int ack(LeaseId lease, long... offsets) {
-    return settle(SettlementKind.ACK, lease, 0, offsets).messages();
+    return settle(SettleLeases.Kind.ACK, lease, 0, offsets).messages();
   }
 
   public int nack(LeaseId lease, long millis, long... offsets) {
-    return settle(SettlementKind.NACK, lease, millis, offsets).messages();
+    return settle(SettleLeases.Kind.NACK, lease, millis, offsets).messages();
   }
 
   public int release(LeaseId lease, long... offsets) {
-    return settle(SettlementKind.RELEASE, lease, 0, offsets).messages();
+    return settle(SettleLeases.Kind.RELEASE, lease, 0, offsets).messages();
   }
 
   public int deadLetter(LeaseId lease, long... offsets) {
-    return settle(SettlementKind.DEAD_LETTER, lease, 0, offsets).messages();
+    return settle(SettleLeases.Kind.DEAD_LETTER, lease, 0, offsets).messages();
   }
 
   public Reply.SettledPart extend(LeaseId lease, long millis, long... offsets) {
-    return settle(SettlementKind.EXTEND, lease, millis, offsets);
+    return settle(SettleLeases.Kind.EXTEND, lease, millis, offsets);
   }
 
   public Reply.SettledPart settle(
-      SettlementKind kind, LeaseId lease, long millis, long... offsets) {
+      SettleLeases.Kind kind, LeaseId lease, long millis, long... offsets) {
     return StateScript.expect(
             Reply.Settled.class,
             apply(
-                new Command.SettleLeases(
+                TestCommands.settleLeases(
                     GROUP,
                     TOPIC,
                     0,
                     cursor().generation(),
-                    List.of(new Settlement(kind, lease, OffsetSet.of(offsets), millis)))))
+                    List.of(TestCommands.settlement(kind, lease, OffsetSet.of(offsets), millis)))))
         .parts()
         .get(0);
   }
 
   public void advanceTime() {
-    apply(new Command.AdvanceTime());
+    apply(TestCommands.advanceTime());
   }
 
   public void seek(long offset) {
-    apply(new Command.SeekOffsets(GROUP, TOPIC, List.of(new Command.QueueOffset(0, offset))));
+    apply(TestCommands.seekOffsets(GROUP, TOPIC, List.of(TestCommands.queueOffset(0, offset))));
   }
 
   public long topicId() {

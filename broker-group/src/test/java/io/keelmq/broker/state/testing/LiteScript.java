@@ -4,17 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.LiteView;
 import io.keelmq.broker.state.machine.QueueLag;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.SettlementKind;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LiteBinding;
-import io.keelmq.broker.state.model.LiteStart;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.v1.LiteStart;
+import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -36,13 +37,13 @@ public record LiteScript(StateScript script, String group) {
     return script;
   }
 
-  public static Command createTopic(long retentionMillis, long expiryMillis) {
-    return new Command.CreateTopic(
+  public static LogCommand createTopic(long retentionMillis, long expiryMillis) {
+    return TestCommands.createTopic(
         TOPIC, TopicType.LITE, 1, retentionMillis, 0, false, Deduplication.DEFAULT, expiryMillis);
   }
 
-  public static Command alterExpiry(long millis) {
-    return new Command.AlterTopic(
+  public static LogCommand alterExpiry(long millis) {
+    return TestCommands.alterTopic(
         TOPIC,
         OptionalInt.empty(),
         OptionalLong.empty(),
@@ -53,21 +54,21 @@ public record LiteScript(StateScript script, String group) {
         OptionalLong.of(millis));
   }
 
-  public static Command createGroup(String group, LiteBinding binding, int attempts) {
-    return new Command.CreateConsumerGroup(
+  public static LogCommand createGroup(String group, LiteBinding binding, int attempts) {
+    return TestCommands.createConsumerGroup(
         group,
         new ConsumerGroupSettings(ConsumptionKind.LEASE, true, attempts, false).boundTo(binding));
   }
 
-  public static Command rebind(String group, LiteBinding binding) {
-    return new Command.AlterConsumerGroup(
+  public static LogCommand rebind(String group, LiteBinding binding) {
+    return TestCommands.alterConsumerGroup(
         group, OptionalLong.empty(), OptionalInt.empty(), Optional.empty(), Optional.of(binding));
   }
 
   public static LiteScript bound(
       StateScript script, String group, LiteBinding binding, int attempts) {
     StateScript.expect(Reply.Done.class, script.apply(createGroup(group, binding, attempts)));
-    script.apply(new Command.SubscribeGroup(group, TOPIC));
+    script.apply(TestCommands.subscribeGroup(group, TOPIC));
     return new LiteScript(script, group);
   }
 
@@ -77,32 +78,32 @@ public record LiteScript(StateScript script, String group) {
         StateScript.batch(
             "p" + script.log.size(),
             1,
-            StateScript.run(TOPIC, 0, names.length).withLiteNames(List.of(names))));
+            TestCommands.withLiteNames(StateScript.run(TOPIC, 0, names.length), List.of(names))));
   }
 
   public Outcome add(String client, String... names) {
-    return change(client, List.of(names), List.of(), false, LiteStart.CONTINUE);
+    return change(client, List.of(names), List.of(), false, LiteStart.getDefaultInstance());
   }
 
   public Outcome change(
       String client, List<String> added, List<String> removed, boolean restores, LiteStart start) {
     return script.outcome(
         Optional.empty(),
-        new Command.SubscribeNames(group, TOPIC, client, added, removed, restores, start));
+        TestCommands.subscribeNames(group, TOPIC, client, added, removed, restores, start));
   }
 
   /** Asks for the next messages of a name, as a planner does. */
   public Optional<Reply.Lease> grant(String client, String name, int messages) {
     return view()
         .next(groupId(), name, messages)
-        .flatMap(next -> grant(client, new Command.FromNames(List.of(next))));
+        .flatMap(next -> grant(client, TestCommands.fromNames(List.of(next))));
   }
 
-  public Optional<Reply.Lease> grant(String client, Command.Grant grant) {
+  public Optional<Reply.Lease> grant(String client, GrantLeases.Grant grant) {
     return StateScript.expect(
             Reply.Leased.class,
             script.apply(
-                new Command.GrantLeases(
+                TestCommands.grantLeases(
                     group, TOPIC, 0, generation(), client, "", INVISIBLE_MILLIS, List.of(grant))))
         .leases()
         .stream()
@@ -110,12 +111,12 @@ public record LiteScript(StateScript script, String group) {
   }
 
   /** Returns the number of settled messages. */
-  public int settle(SettlementKind kind, Reply.Lease lease, long millis, long... offsets) {
-    var settlement = new Command.Settlement(kind, lease.id(), OffsetSet.of(offsets), millis);
+  public int settle(SettleLeases.Kind kind, Reply.Lease lease, long millis, long... offsets) {
+    var settlement = TestCommands.settlement(kind, lease.id(), OffsetSet.of(offsets), millis);
     return StateScript.expect(
             Reply.Settled.class,
             script.apply(
-                new Command.SettleLeases(group, TOPIC, 0, generation(), List.of(settlement))))
+                TestCommands.settleLeases(group, TOPIC, 0, generation(), List.of(settlement))))
         .parts()
         .get(0)
         .messages();
@@ -125,13 +126,13 @@ public record LiteScript(StateScript script, String group) {
     StateScript.expect(
         Reply.Epoch.class,
         script.apply(
-            new Command.SeekOffsets(group, TOPIC, List.of(new Command.QueueOffset(0, offset)))));
+            TestCommands.seekOffsets(group, TOPIC, List.of(TestCommands.queueOffset(0, offset)))));
   }
 
   public void purge(long toOffset) {
     script.apply(
-        new Command.TrimQueues(
-            List.of(new Command.Trim(topicId(), 0, toOffset, new Command.ByPurge()))));
+        TestCommands.trimQueues(
+            List.of(TestCommands.trim(topicId(), 0, toOffset, TestCommands.byPurge()))));
   }
 
   /** Lets time pass, and does all that is due then. */
@@ -141,7 +142,7 @@ public record LiteScript(StateScript script, String group) {
         script.view.nextDueMillis().orElse(Long.MAX_VALUE) <= script.nowMillis();
         steps++) {
       assertTrue(steps < 1_000, "the deadlines do not end");
-      script.apply(new Command.AdvanceTime());
+      script.apply(TestCommands.advanceTime());
     }
   }
 

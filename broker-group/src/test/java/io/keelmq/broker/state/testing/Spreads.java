@@ -2,13 +2,13 @@ package io.keelmq.broker.state.testing;
 
 import static io.keelmq.broker.state.testing.StateScript.expect;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
@@ -23,7 +23,7 @@ public final class Spreads {
   /** A group at the newest level that knows the list of broker groups. */
   public static StateScript group(int number) {
     var script = new StateScript().raised();
-    expect(Reply.Done.class, script.apply(new Command.PutBrokerGroups(GROUPS, number)));
+    expect(Reply.Done.class, script.apply(TestCommands.putBrokerGroups(GROUPS, number)));
     return script;
   }
 
@@ -33,12 +33,13 @@ public final class Spreads {
     return new Spread(version, GROUPS, all.stream().map(queue -> queue % 3).toList(), all, self);
   }
 
-  public static Command.PlaceTopic place(String topic, Spread spread, long replaces) {
-    return new Command.PlaceTopic(topic, TopicType.NORMAL, 0, 0, spread, OptionalLong.of(replaces));
+  public static LogCommand place(String topic, Spread spread, long replaces) {
+    return TestCommands.placeTopic(
+        topic, TopicType.NORMAL, 0, 0, spread, OptionalLong.of(replaces));
   }
 
-  public static Command.PlaceTopic copy(String topic, Spread spread) {
-    return new Command.PlaceTopic(topic, TopicType.NORMAL, 0, 0, spread, OptionalLong.empty());
+  public static LogCommand copy(String topic, Spread spread) {
+    return TestCommands.placeTopic(topic, TopicType.NORMAL, 0, 0, spread, OptionalLong.empty());
   }
 
   public static Topic placed(Reply reply) {
@@ -46,14 +47,14 @@ public final class Spreads {
   }
 
   /** At the target of a move, which subscribes a lease group just after its conversion. */
-  public static List<Command> conversionDuringAMove(String name) {
+  public static List<LogCommand> conversionDuringAMove(String name) {
     var opening = new Spread.Moves(List.of(-1, 0), List.of(1), 1, false);
     return List.of(
-        new Command.PutBrokerGroups(GROUPS, 0),
+        TestCommands.putBrokerGroups(GROUPS, 0),
         place(name, new Spread(0, List.of("g1", "g0"), List.of(0, 1), List.of(-1), 1, opening), 0),
-        new Command.CreateConsumerGroup(name, ConsumerGroupSettings.of(ConsumptionKind.LEASE)),
-        new Command.ConvertConsumerGroup(
+        TestCommands.createConsumerGroup(name, ConsumerGroupSettings.of(ConsumptionKind.LEASE)),
+        TestCommands.convertConsumerGroup(
             name, ConsumerGroupSettings.of(ConsumptionKind.OFFSET), List.of(name)),
-        new Command.SubscribeGroup(name, name));
+        TestCommands.subscribeGroup(name, name));
   }
 }

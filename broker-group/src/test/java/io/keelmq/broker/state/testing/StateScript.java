@@ -3,15 +3,18 @@ package io.keelmq.broker.state.testing;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.ChangedRows;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.PlacedCommand;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.v1.log.LogCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,7 +27,12 @@ public final class StateScript {
   /** One entry with its commands, which can be applied to another state machine too. */
   public record Fed(LogEntryInfo entry, List<FedCommand> commands) {}
 
-  public record FedCommand(Optional<CommandOrigin> origin, Command command) {}
+  public record FedCommand(Optional<CommandOrigin> origin, PlacedCommand command) {
+
+    public FedCommand(Optional<CommandOrigin> origin, LogCommand command) {
+      this(origin, TestCommands.placed(command, 0));
+    }
+  }
 
   public final MapTables tables = new MapTables();
   public final StateView view = new StateView(tables, new ChangedRows());
@@ -54,7 +62,7 @@ public final class StateScript {
 
   public StateScript raisedTo(int most) {
     for (int level = LevelRange.FIRST + 1; level <= most; level++) {
-      expect(Reply.Done.class, apply(new Command.RaiseLevel(level, "test")));
+      expect(Reply.Done.class, apply(TestCommands.raiseLevel(level, "test")));
     }
     return this;
   }
@@ -71,15 +79,23 @@ public final class StateScript {
     return this;
   }
 
-  public Reply apply(Command command) {
+  public Reply apply(LogCommand command) {
     return outcome(Optional.empty(), command).reply();
   }
 
-  public Reply apply(CommandOrigin origin, Command command) {
+  public Reply apply(CommandOrigin origin, LogCommand command) {
     return outcome(Optional.of(origin), command).reply();
   }
 
-  public Outcome outcome(Optional<CommandOrigin> origin, Command command) {
+  public Reply apply(PlacedCommand command) {
+    return outcome(Optional.empty(), command).reply();
+  }
+
+  public Outcome outcome(Optional<CommandOrigin> origin, LogCommand command) {
+    return entry(List.of(new FedCommand(origin, command))).get(0);
+  }
+
+  public Outcome outcome(Optional<CommandOrigin> origin, PlacedCommand command) {
     return entry(List.of(new FedCommand(origin, command))).get(0);
   }
 
@@ -128,17 +144,17 @@ public final class StateScript {
   public void topic(String name, int queues) {
     expect(
         Reply.TopicSettings.class,
-        apply(new Command.CreateTopic(name, TopicType.NORMAL, queues, 0)));
+        apply(TestCommands.createTopic(name, TopicType.NORMAL, queues, 0)));
   }
 
   public void topic(String name, int queues, long retentionMillis) {
     expect(
         Reply.TopicSettings.class,
-        apply(new Command.CreateTopic(name, TopicType.NORMAL, queues, retentionMillis)));
+        apply(TestCommands.createTopic(name, TopicType.NORMAL, queues, retentionMillis)));
   }
 
   public void topic(String name, int queues, TopicType type) {
-    expect(Reply.TopicSettings.class, apply(new Command.CreateTopic(name, type, queues, 0)));
+    expect(Reply.TopicSettings.class, apply(TestCommands.createTopic(name, type, queues, 0)));
   }
 
   /** The log time at {@code millis} after the script's start. */
@@ -147,32 +163,31 @@ public final class StateScript {
   }
 
   /** A run with one delayed or half message. */
-  public static Command.Run held(String topic, int queue, int position, Command.Placing placing) {
-    return new Command.Run(topic, queue, 1, position, 10, List.of(), placing);
+  public static Run held(String topic, int queue, int position, Placing placing) {
+    return TestCommands.run(topic, queue, 1, position, 10, List.of(), placing);
   }
 
-  public static Command.SendMessages batch(String producer, long sequence, Command.Run... runs) {
+  public static PlacedCommand batch(String producer, long sequence, Run... runs) {
     return batch(producer, 0, sequence, runs);
   }
 
-  public static Command.SendMessages batch(
-      String producer, long epoch, long sequence, Command.Run... runs) {
-    return new Command.SendMessages(
-        new Command.ProducerSequence(producer, epoch, sequence), List.of(runs));
+  public static PlacedCommand batch(String producer, long epoch, long sequence, Run... runs) {
+    return TestCommands.placedSend(
+        TestCommands.producerSequence(producer, epoch, sequence), List.of(runs));
   }
 
-  public static Command.Run run(String topic, int queue, int count) {
+  public static Run run(String topic, int queue, int count) {
     return run(topic, queue, count, 100);
   }
 
-  public static Command.Run run(String topic, int queue, int count, int position) {
-    return new Command.Run(topic, queue, count, position, count * 10, List.of());
+  public static Run run(String topic, int queue, int count, int position) {
+    return TestCommands.run(topic, queue, count, position, count * 10, List.of());
   }
 
-  public static Command.SendMessages byId(String client, String topic, int queue, String id) {
-    return new Command.SendMessages(
-        new Command.ClientMessageIds(client),
-        List.of(new Command.Run(topic, queue, 1, 100, 10, List.of(id))));
+  public static PlacedCommand byId(String client, String topic, int queue, String id) {
+    return TestCommands.placedSend(
+        TestCommands.clientMessageIds(client),
+        List.of(TestCommands.run(topic, queue, 1, 100, 10, List.of(id))));
   }
 
   public static <T extends Reply> T expect(Class<T> kind, Reply reply) {

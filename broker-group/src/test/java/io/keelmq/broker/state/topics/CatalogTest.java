@@ -8,8 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.QueueOffset;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -23,6 +21,8 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -37,7 +37,7 @@ class CatalogTest {
 
   @Test
   void createsATopicOnceAndToleratesTheSameAgain() {
-    var create = new Command.CreateTopic("orders", TopicType.FIFO, 8, 1_000);
+    var create = TestCommands.createTopic("orders", TopicType.FIFO, 8, 1_000);
 
     var first = expect(Reply.TopicSettings.class, script.apply(create));
     var second = expect(Reply.TopicSettings.class, script.apply(create));
@@ -45,7 +45,7 @@ class CatalogTest {
     assertEquals(first, second);
     expectRejected(
         Rejection.TOPIC_EXISTS,
-        script.apply(new Command.CreateTopic("orders", TopicType.FIFO, 9, 1_000)));
+        script.apply(TestCommands.createTopic("orders", TopicType.FIFO, 9, 1_000)));
     assertEquals(List.of(first.topic()), script.view.topics());
     assertEquals(1, script.view.topicsVersion());
   }
@@ -55,7 +55,7 @@ class CatalogTest {
   void rejectsIllegalTopicNames(String name) {
     expectRejected(
         Rejection.ILLEGAL_TOPIC,
-        script.apply(new Command.CreateTopic(name, TopicType.NORMAL, 1, 0)));
+        script.apply(TestCommands.createTopic(name, TopicType.NORMAL, 1, 0)));
     assertEquals(0, script.view.topicsVersion());
   }
 
@@ -64,17 +64,17 @@ class CatalogTest {
     script.topic("%aZ09_-" + "x".repeat(120), 1);
     expectRejected(
         Rejection.ILLEGAL_TOPIC,
-        script.apply(new Command.CreateTopic("x".repeat(128), TopicType.NORMAL, 1, 0)));
+        script.apply(TestCommands.createTopic("x".repeat(128), TopicType.NORMAL, 1, 0)));
   }
 
   @Test
   void rejectsSettingsOutOfBounds() {
     expectRejected(
-        Rejection.INVALID, script.apply(new Command.CreateTopic("t", TopicType.NORMAL, 0, 0)));
+        Rejection.INVALID, script.apply(TestCommands.createTopic("t", TopicType.NORMAL, 0, 0)));
     expectRejected(
-        Rejection.INVALID, script.apply(new Command.CreateTopic("t", TopicType.NORMAL, 1_025, 0)));
+        Rejection.INVALID, script.apply(TestCommands.createTopic("t", TopicType.NORMAL, 1_025, 0)));
     expectRejected(
-        Rejection.INVALID, script.apply(new Command.CreateTopic("t", TopicType.NORMAL, 1, -1)));
+        Rejection.INVALID, script.apply(TestCommands.createTopic("t", TopicType.NORMAL, 1, -1)));
   }
 
   @Test
@@ -82,15 +82,15 @@ class CatalogTest {
     script.topic("orders", 2);
 
     var altered =
-        script.apply(new Command.AlterTopic("orders", OptionalInt.of(4), OptionalLong.empty()));
+        script.apply(TestCommands.alterTopic("orders", OptionalInt.of(4), OptionalLong.empty()));
 
     assertEquals(4, expect(Reply.TopicSettings.class, altered).topic().queues());
     expectRejected(
         Rejection.INVALID,
-        script.apply(new Command.AlterTopic("orders", OptionalInt.of(3), OptionalLong.empty())));
+        script.apply(TestCommands.alterTopic("orders", OptionalInt.of(3), OptionalLong.empty())));
     expectRejected(
         Rejection.TOPIC_NOT_FOUND,
-        script.apply(new Command.AlterTopic("nix", OptionalInt.of(3), OptionalLong.empty())));
+        script.apply(TestCommands.alterTopic("nix", OptionalInt.of(3), OptionalLong.empty())));
   }
 
   @Test
@@ -102,7 +102,7 @@ class CatalogTest {
     script.apply(commit("billing", "orders", 0, 500));
     long oldId = script.view.topic("orders").orElseThrow().id();
 
-    script.apply(new Command.DeleteTopic("orders"));
+    script.apply(TestCommands.deleteTopic("orders"));
     script.topic("orders", 1);
 
     Topic fresh = script.view.topic("orders").orElseThrow();
@@ -114,7 +114,7 @@ class CatalogTest {
     int steps = 0;
     while (script.view.nextDueMillis().isPresent()) {
       int changes = script.tables.changes();
-      script.apply(new Command.AdvanceTime());
+      script.apply(TestCommands.advanceTime());
       assertTrue(script.tables.changes() - changes < 1_000, "a step is bounded");
       steps++;
       assertTrue(steps < 10, "sweeping ends");
@@ -133,11 +133,11 @@ class CatalogTest {
 
     long due = script.view.nextDueMillis().orElseThrow();
     assertTrue(due >= 1_010_000 && due <= 1_011_000, "due " + due);
-    script.at(9_999).apply(new Command.AdvanceTime());
+    script.at(9_999).apply(TestCommands.advanceTime());
     assertEquals(new QueueBounds(0, 10), script.view.bounds(id, 0));
-    script.at(due - 1_000_000).apply(new Command.AdvanceTime());
+    script.at(due - 1_000_000).apply(TestCommands.advanceTime());
     assertEquals(new QueueBounds(5, 10), script.view.bounds(id, 0));
-    script.at(20_000).apply(new Command.AdvanceTime());
+    script.at(20_000).apply(TestCommands.advanceTime());
     assertEquals(new QueueBounds(10, 10), script.view.bounds(id, 0));
     assertEquals(OptionalLong.empty(), script.view.nextDueMillis(), "an empty queue needs no look");
 
@@ -155,8 +155,8 @@ class CatalogTest {
 
     script
         .at(60_000)
-        .apply(new Command.AlterTopic("orders", OptionalInt.empty(), OptionalLong.of(1_000)));
-    script.apply(new Command.AdvanceTime());
+        .apply(TestCommands.alterTopic("orders", OptionalInt.empty(), OptionalLong.of(1_000)));
+    script.apply(TestCommands.advanceTime());
 
     assertEquals(new QueueBounds(5, 5), script.view.bounds(id, 0));
   }
@@ -170,14 +170,14 @@ class CatalogTest {
     expectRejected(
         Rejection.INVALID,
         script.apply(
-            new Command.AlterTopic(
+            TestCommands.alterTopic(
                 "orders", OptionalInt.empty(), OptionalLong.of(Long.MAX_VALUE))));
     script
         .at(1)
         .apply(
-            new Command.AlterTopic(
+            TestCommands.alterTopic(
                 "orders", OptionalInt.empty(), OptionalLong.of(Limits.MAX_RETENTION_MILLIS)));
-    script.at(60_000).apply(new Command.AdvanceTime());
+    script.at(60_000).apply(TestCommands.advanceTime());
 
     assertEquals(new QueueBounds(0, 5), script.view.bounds(id, 0));
   }
@@ -193,7 +193,7 @@ class CatalogTest {
     int steps = 0;
     while (script.view.nextDueMillis().isPresent()) {
       int changes = script.tables.changes();
-      script.apply(new Command.AdvanceTime());
+      script.apply(TestCommands.advanceTime());
       assertTrue(script.tables.changes() - changes < 1_000, "a step is bounded");
       assertTrue(++steps < 10);
     }
@@ -229,7 +229,7 @@ class CatalogTest {
     expectRejected(Rejection.ILLEGAL_CONSUMER_GROUP, script.apply(commit("b g", "orders", 0, 0)));
     expectRejected(
         Rejection.INVALID,
-        script.apply(new Command.CommitOffsets("billing", "orders", 0, List.of())));
+        script.apply(TestCommands.commitOffsets("billing", "orders", 0, List.of())));
     assertEquals(List.of(), script.view.consumerGroups());
   }
 
@@ -240,11 +240,13 @@ class CatalogTest {
     script.apply(commit("billing", "orders", 0, 7));
 
     var seek =
-        script.apply(new Command.SeekOffsets("billing", "orders", List.of(new QueueOffset(0, 2))));
+        script.apply(
+            TestCommands.seekOffsets("billing", "orders", List.of(TestCommands.queueOffset(0, 2))));
 
     assertEquals(new Reply.Epoch(1), seek);
     expectRejected(Rejection.EPOCH_FENCED, script.apply(commit("billing", "orders", 0, 8)));
-    var next = new Command.CommitOffsets("billing", "orders", 1, List.of(new QueueOffset(0, 3)));
+    var next =
+        TestCommands.commitOffsets("billing", "orders", 1, List.of(TestCommands.queueOffset(0, 3)));
     expect(Reply.Done.class, script.apply(next));
     assertEquals(3, script.view.progress("billing").get(0).committedOffset());
   }
@@ -252,7 +254,7 @@ class CatalogTest {
   @Test
   void aLeaseGroupTakesNoCommits() {
     script.topic("orders", 1);
-    script.apply(new Command.CreateConsumerGroup("billing", ConsumptionKind.LEASE));
+    script.apply(TestCommands.createConsumerGroup("billing", ConsumptionKind.LEASE));
 
     var reply = script.apply(commit("billing", "orders", 0, 0));
 
@@ -260,10 +262,10 @@ class CatalogTest {
     assertTrue(((Reply.Rejected) reply).message().contains("SeekOffsets"));
     expectRejected(
         Rejection.CONSUMER_GROUP_EXISTS,
-        script.apply(new Command.CreateConsumerGroup("billing", ConsumptionKind.OFFSET)));
+        script.apply(TestCommands.createConsumerGroup("billing", ConsumptionKind.OFFSET)));
     expect(
         Reply.Done.class,
-        script.apply(new Command.CreateConsumerGroup("billing", ConsumptionKind.LEASE)));
+        script.apply(TestCommands.createConsumerGroup("billing", ConsumptionKind.LEASE)));
   }
 
   @Test
@@ -272,28 +274,28 @@ class CatalogTest {
     script.apply(batch("p", 1, run("orders", 0, 10)));
     script.apply(commit("billing", "orders", 0, 7));
 
-    expect(Reply.Done.class, script.apply(new Command.DeleteConsumerGroup("billing")));
+    expect(Reply.Done.class, script.apply(TestCommands.deleteConsumerGroup("billing")));
     script.apply(commit("billing", "orders", 0, 1));
-    script.apply(new Command.AdvanceTime());
+    script.apply(TestCommands.advanceTime());
 
     assertEquals(1, script.view.progress("billing").get(0).committedOffset());
     assertEquals(OptionalLong.empty(), script.view.nextDueMillis());
     expectRejected(
-        Rejection.CONSUMER_GROUP_NOT_FOUND, script.apply(new Command.DeleteConsumerGroup("nix")));
+        Rejection.CONSUMER_GROUP_NOT_FOUND, script.apply(TestCommands.deleteConsumerGroup("nix")));
   }
 
   @Test
   void aRepeatedCommandGetsItsFirstReply() {
     var origin = new CommandOrigin(42, 1);
-    var create = new Command.CreateTopic("orders", TopicType.NORMAL, 2, 0);
+    var create = TestCommands.createTopic("orders", TopicType.NORMAL, 2, 0);
     Reply first = script.apply(origin, create);
-    script.apply(new Command.DeleteTopic("orders"));
+    script.apply(TestCommands.deleteTopic("orders"));
 
     assertEquals(first, script.restart().apply(origin, create));
     assertEquals(Optional.empty(), script.view.topic("orders"), "it was not made again");
 
     var rejected = new CommandOrigin(42, 2);
-    var alter = new Command.AlterTopic("orders", OptionalInt.of(4), OptionalLong.empty());
+    var alter = TestCommands.alterTopic("orders", OptionalInt.of(4), OptionalLong.empty());
     Reply refusal = script.apply(rejected, alter);
     script.topic("orders", 2);
     assertEquals(refusal, script.apply(rejected, alter), "rejections are remembered too");
@@ -302,19 +304,20 @@ class CatalogTest {
 
   @Test
   void forgetsRepliesAfterAMinute() {
-    var create = new Command.CreateTopic("orders", TopicType.NORMAL, 2, 0);
+    var create = TestCommands.createTopic("orders", TopicType.NORMAL, 2, 0);
     script.at(0).apply(new CommandOrigin(42, 1), create);
-    script.at(1).apply(new Command.DeleteTopic("orders"));
+    script.at(1).apply(TestCommands.deleteTopic("orders"));
 
-    script.at(60_000).apply(new CommandOrigin(42, 2), new Command.AdvanceTime());
+    script.at(60_000).apply(new CommandOrigin(42, 2), TestCommands.advanceTime());
     script.at(60_000).apply(new CommandOrigin(42, 1), create);
     assertEquals(Optional.empty(), script.view.topic("orders"), "60 s are kept");
-    script.at(60_001).apply(new CommandOrigin(42, 3), new Command.AdvanceTime());
+    script.at(60_001).apply(new CommandOrigin(42, 3), TestCommands.advanceTime());
     script.at(60_001).apply(new CommandOrigin(42, 1), create);
     assertTrue(script.view.topic("orders").isPresent());
   }
 
-  private static Command commit(String group, String topic, int queue, long offset) {
-    return new Command.CommitOffsets(group, topic, 0, List.of(new QueueOffset(queue, offset)));
+  private static LogCommand commit(String group, String topic, int queue, long offset) {
+    return TestCommands.commitOffsets(
+        group, topic, 0, List.of(TestCommands.queueOffset(queue, offset)));
   }
 }

@@ -5,7 +5,6 @@ import static io.keelmq.broker.state.testing.StateScript.expect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Reply;
@@ -17,7 +16,9 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Seeds;
+import io.keelmq.v1.log.LogCommand;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -49,12 +50,12 @@ class CatalogueModelTest {
   private final class Follower {
     private final int number;
     private final StateScript script;
-    private final Map<Long, Command> old = new TreeMap<>();
+    private final Map<Long, LogCommand> old = new TreeMap<>();
     private final Map<Long, Long> topicIds = new HashMap<>();
     private final Map<Long, Long> groupIds = new HashMap<>();
 
     /** What to check after a command of the current result. */
-    private final Map<Command, Runnable> checks = new HashMap<>();
+    private final Map<LogCommand, Runnable> checks = new HashMap<>();
 
     private long lastVersion;
 
@@ -68,9 +69,9 @@ class CatalogueModelTest {
       boolean isOutdated = dies && random.nextInt(3) == 0;
       long after = isOutdated ? lastVersion : script.view.catalogueVersion();
       CatalogueChanges changes = first.view.catalogueChanges(after, 1 + random.nextInt(6));
-      List<Command> commands = commands(changes);
+      List<LogCommand> commands = commands(changes);
       int most = dies ? random.nextInt(commands.size() + 1) : commands.size();
-      for (Command command : commands.subList(0, most)) {
+      for (LogCommand command : commands.subList(0, most)) {
         apply(command);
         if (random.nextInt(4) == 0) {
           apply(command);
@@ -79,26 +80,26 @@ class CatalogueModelTest {
       }
       if (most == commands.size()) {
         lastVersion = script.view.catalogueVersion();
-        apply(new Command.CatalogueFollowed(changes.version()));
+        apply(TestCommands.catalogueFollowed(changes.version()));
       }
     }
 
-    private List<Command> commands(CatalogueChanges changes) {
+    private List<LogCommand> commands(CatalogueChanges changes) {
       checks.clear();
-      var deletions = new ArrayList<Command>();
+      var deletions = new ArrayList<LogCommand>();
       for (Deletion topic : changes.deletedTopics()) {
-        var command = new Command.DeleteTopic(topic.name(), OptionalLong.of(topic.version()));
+        var command = TestCommands.deleteTopic(topic.name(), OptionalLong.of(topic.version()));
         old.put(topic.version(), command);
         deletions.add(command);
       }
       for (Deletion group : changes.deletedGroups()) {
         var command =
-            new Command.DeleteConsumerGroup(group.name(), OptionalLong.of(group.version()));
+            TestCommands.deleteConsumerGroup(group.name(), OptionalLong.of(group.version()));
         old.put(group.version(), command);
         deletions.add(command);
       }
       Collections.shuffle(deletions, random);
-      var others = new ArrayList<Command>();
+      var others = new ArrayList<LogCommand>();
       for (Topic topic : changes.topics()) {
         Spread spread = topic.spread().orElseThrow();
         var own =
@@ -109,7 +110,7 @@ class CatalogueModelTest {
                 spread.heads(),
                 spread.groups().indexOf(GROUPS.get(number)));
         var command =
-            new Command.PlaceTopic(
+            TestCommands.placeTopic(
                 topic.name(),
                 topic.type(),
                 topic.retentionMillis(),
@@ -121,7 +122,7 @@ class CatalogueModelTest {
         others.add(command);
       }
       for (ConsumerGroup group : changes.groups()) {
-        var command = new Command.CreateConsumerGroup(group.name(), group.settings());
+        var command = TestCommands.createConsumerGroup(group.name(), group.settings());
         checks.put(command, () -> check(group));
         others.add(command);
       }
@@ -139,7 +140,7 @@ class CatalogueModelTest {
           .ifPresent(command -> apply(command.getValue()));
     }
 
-    private void apply(Command command) {
+    private void apply(LogCommand command) {
       Reply reply = script.apply(command);
       assertTrue(!(reply instanceof Reply.Rejected), () -> "seed " + seed + ": " + reply);
     }
@@ -217,11 +218,11 @@ class CatalogueModelTest {
     String topic = TOPICS[random.nextInt(TOPICS.length)];
     String group = "g" + random.nextInt(3);
     switch (random.nextInt(8)) {
-      case 0 -> first.apply(new Command.DeleteTopic(topic));
-      case 1 -> first.apply(new Command.DeleteConsumerGroup(group));
+      case 0 -> first.apply(TestCommands.deleteTopic(topic));
+      case 1 -> first.apply(TestCommands.deleteConsumerGroup(group));
       case 2, 3 ->
           first.apply(
-              new Command.CreateConsumerGroup(
+              TestCommands.createConsumerGroup(
                   group,
                   new ConsumerGroupSettings(
                       ConsumptionKind.LEASE, random.nextBoolean(), 3, false)));
@@ -247,7 +248,7 @@ class CatalogueModelTest {
     expect(
         Reply.TopicSettings.class,
         first.apply(
-            new Command.PlaceTopic(
+            TestCommands.placeTopic(
                 name, type, random.nextInt(3), 0, spread, OptionalLong.of(version))));
   }
 }

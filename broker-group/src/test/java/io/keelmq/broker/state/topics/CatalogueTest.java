@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Rejection;
@@ -26,6 +25,7 @@ import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.StateScript.FedCommand;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -51,43 +51,43 @@ class CatalogueTest {
   private void consumerGroup(String name) {
     expect(
         Reply.Done.class,
-        script.apply(new Command.CreateConsumerGroup(name, ConsumptionKind.LEASE)));
+        script.apply(TestCommands.createConsumerGroup(name, ConsumptionKind.LEASE)));
   }
 
   @Test
   void drainsBrokerGroupsButNotTheLastOne() {
     StateScript first = Spreads.group(0);
     long before = first.view.catalogueVersion();
-    expect(Reply.Done.class, first.apply(new Command.DrainBrokerGroup("g1", true)));
+    expect(Reply.Done.class, first.apply(TestCommands.drainBrokerGroup("g1", true)));
     assertTrue(first.view.catalogueVersion() > before);
-    expect(Reply.Done.class, first.apply(new Command.DrainBrokerGroup("g1", true)));
-    expect(Reply.Done.class, first.apply(new Command.DrainBrokerGroup("g0", true)));
-    expectRejected(Rejection.INVALID, first.apply(new Command.DrainBrokerGroup("g2", true)));
-    expectRejected(Rejection.INVALID, first.apply(new Command.DrainBrokerGroup("g7", true)));
+    expect(Reply.Done.class, first.apply(TestCommands.drainBrokerGroup("g1", true)));
+    expect(Reply.Done.class, first.apply(TestCommands.drainBrokerGroup("g0", true)));
+    expectRejected(Rejection.INVALID, first.apply(TestCommands.drainBrokerGroup("g2", true)));
+    expectRejected(Rejection.INVALID, first.apply(TestCommands.drainBrokerGroup("g7", true)));
     assertEquals(List.of("g2"), first.view.brokerGroups().open());
 
-    first.apply(new Command.PutBrokerGroups(List.of("g0", "g1", "g2", "g3"), 0));
-    expect(Reply.Done.class, first.apply(new Command.DrainBrokerGroup("g0", false)));
+    first.apply(TestCommands.putBrokerGroups(List.of("g0", "g1", "g2", "g3"), 0));
+    expect(Reply.Done.class, first.apply(TestCommands.drainBrokerGroup("g0", false)));
 
     assertEquals(List.of("g0", "g2", "g3"), first.view.brokerGroups().open());
     expectRejected(
-        Rejection.INVALID, Spreads.group(1).apply(new Command.DrainBrokerGroup("g1", true)));
+        Rejection.INVALID, Spreads.group(1).apply(TestCommands.drainBrokerGroup("g1", true)));
   }
 
   @Test
   void groupsAreAddedAtTheEndOfTheList() {
     assertEquals(BrokerGroups.NONE, script.view.brokerGroups());
 
-    expect(Reply.Done.class, script.apply(new Command.PutBrokerGroups(List.of("g0", "g1"), 0)));
-    expect(Reply.Done.class, script.apply(new Command.PutBrokerGroups(GROUPS, 0)));
+    expect(Reply.Done.class, script.apply(TestCommands.putBrokerGroups(List.of("g0", "g1"), 0)));
+    expect(Reply.Done.class, script.apply(TestCommands.putBrokerGroups(GROUPS, 0)));
     long version = script.view.catalogueVersion();
     assertEquals(script.view.applied().index(), version);
 
     // An older list changes nothing.
-    expect(Reply.Done.class, script.apply(new Command.PutBrokerGroups(List.of("g0"), 0)));
+    expect(Reply.Done.class, script.apply(TestCommands.putBrokerGroups(List.of("g0"), 0)));
     expectRejected(
-        Rejection.INVALID, script.apply(new Command.PutBrokerGroups(List.of("g0", "g2"), 0)));
-    expectRejected(Rejection.INVALID, script.apply(new Command.PutBrokerGroups(GROUPS, 1)));
+        Rejection.INVALID, script.apply(TestCommands.putBrokerGroups(List.of("g0", "g2"), 0)));
+    expectRejected(Rejection.INVALID, script.apply(TestCommands.putBrokerGroups(GROUPS, 1)));
     assertEquals(new BrokerGroups(GROUPS, 0, Map.of()), script.view.brokerGroups());
     assertEquals(version, script.view.catalogueVersion());
   }
@@ -97,13 +97,13 @@ class CatalogueTest {
     List<String> tooMany = IntStream.range(0, 257).mapToObj(i -> "x" + i).toList();
     for (var wrong :
         List.of(
-            new Command.PutBrokerGroups(List.of(), 0),
-            new Command.PutBrokerGroups(tooMany, 0),
-            new Command.PutBrokerGroups(GROUPS, 3),
-            new Command.PutBrokerGroups(GROUPS, -1),
-            new Command.PutBrokerGroups(List.of("g0", "g0"), 0),
-            new Command.PutBrokerGroups(List.of("g0", "%a"), 0),
-            new Command.PutBrokerGroups(List.of("g0", "x".repeat(64)), 0))) {
+            TestCommands.putBrokerGroups(List.of(), 0),
+            TestCommands.putBrokerGroups(tooMany, 0),
+            TestCommands.putBrokerGroups(GROUPS, 3),
+            TestCommands.putBrokerGroups(GROUPS, -1),
+            TestCommands.putBrokerGroups(List.of("g0", "g0"), 0),
+            TestCommands.putBrokerGroups(List.of("g0", "%a"), 0),
+            TestCommands.putBrokerGroups(List.of("g0", "x".repeat(64)), 0))) {
       expectRejected(Rejection.INVALID, script.apply(wrong));
     }
     script.apply(
@@ -111,7 +111,7 @@ class CatalogueTest {
             "t",
             new io.keelmq.broker.state.model.Spread(0, List.of("g0"), List.of(0), List.of(0), 0),
             0));
-    expectRejected(Rejection.INVALID, script.apply(new Command.PutBrokerGroups(GROUPS, 1)));
+    expectRejected(Rejection.INVALID, script.apply(TestCommands.putBrokerGroups(GROUPS, 1)));
     assertEquals(BrokerGroups.NONE, script.view.brokerGroups());
   }
 
@@ -119,13 +119,13 @@ class CatalogueTest {
   void otherGroupsFollowAndNeverGoBack() {
     var second = Spreads.group(1);
 
-    expect(Reply.Done.class, second.apply(new Command.CatalogueFollowed(9)));
-    expect(Reply.Done.class, second.apply(new Command.CatalogueFollowed(5)));
+    expect(Reply.Done.class, second.apply(TestCommands.catalogueFollowed(9)));
+    expect(Reply.Done.class, second.apply(TestCommands.catalogueFollowed(5)));
 
     assertEquals(9, second.view.catalogueVersion());
     assertEquals(9, second.view.catalogueChanges(9, LIMIT).version());
-    expectRejected(Rejection.INVALID, script.apply(new Command.CatalogueFollowed(9)));
-    expectRejected(Rejection.INVALID, Spreads.group(0).apply(new Command.CatalogueFollowed(9)));
+    expectRejected(Rejection.INVALID, script.apply(TestCommands.catalogueFollowed(9)));
+    expectRejected(Rejection.INVALID, Spreads.group(0).apply(TestCommands.catalogueFollowed(9)));
   }
 
   @Test
@@ -143,14 +143,14 @@ class CatalogueTest {
 
   @Test
   void listsEachObjectOnceInTheOrderOfTheLastChanges() {
-    script.apply(new Command.PutBrokerGroups(GROUPS, 0));
+    script.apply(TestCommands.putBrokerGroups(GROUPS, 0));
     script.topic("local", 1);
     Topic orders = placed(script.apply(place("orders", even(0, 0, 3), 0)));
     Topic bills = placed(script.apply(place("bills", even(0, 0, 3), 0)));
     long middle = script.view.catalogueVersion();
     consumerGroup("billing");
     consumerGroup("audit");
-    expect(Reply.Done.class, script.apply(new Command.AlterConsumerGroup("billing", 0)));
+    expect(Reply.Done.class, script.apply(TestCommands.alterConsumerGroup("billing", 0)));
     Topic wider =
         placed(
             script.apply(place("orders", even(0, 0, 6), orders.spread().orElseThrow().version())));
@@ -173,13 +173,13 @@ class CatalogueTest {
 
   @Test
   void alsoListsGroupsThatTheirFirstConsumerCreates() {
-    script.apply(new Command.PutBrokerGroups(GROUPS, 0));
+    script.apply(TestCommands.putBrokerGroups(GROUPS, 0));
     placed(script.apply(place("orders", even(0, 0, 3), 0)));
     long before = script.view.catalogueVersion();
 
-    script.apply(new Command.SubscribeGroup("billing", "orders"));
+    script.apply(TestCommands.subscribeGroup("billing", "orders"));
     script.apply(
-        new Command.CommitOffsets("audit", "orders", 0, List.of(new Command.QueueOffset(0, 0))));
+        TestCommands.commitOffsets("audit", "orders", 0, List.of(TestCommands.queueOffset(0, 0))));
 
     assertEquals(List.of("billing", "audit"), names(after(before).groups()));
   }
@@ -188,13 +188,13 @@ class CatalogueTest {
   void listsConsumerGroupsFromBeforeTheFeatureInParts() {
     var old = new StateScript();
     for (int i = 0; i < 2_500; i++) {
-      old.apply(new Command.CreateConsumerGroup("old" + i, ConsumptionKind.LEASE));
+      old.apply(TestCommands.createConsumerGroup("old" + i, ConsumptionKind.LEASE));
     }
     old.raised();
-    old.apply(new Command.PutBrokerGroups(GROUPS, 0));
-    old.apply(new Command.AlterConsumerGroup("old3", 0));
-    old.apply(new Command.DeleteConsumerGroup("old4"));
-    old.apply(new Command.CreateConsumerGroup("new", ConsumptionKind.LEASE));
+    old.apply(TestCommands.putBrokerGroups(GROUPS, 0));
+    old.apply(TestCommands.alterConsumerGroup("old3", 0));
+    old.apply(TestCommands.deleteConsumerGroup("old4"));
+    old.apply(TestCommands.createConsumerGroup("new", ConsumptionKind.LEASE));
 
     var found = new ArrayList<String>();
     long version = 0;
@@ -220,10 +220,10 @@ class CatalogueTest {
     var old = new StateScript();
     old.entry(
         IntStream.range(0, 300)
-            .mapToObj(i -> new Command.CreateConsumerGroup("old" + i, ConsumptionKind.LEASE))
+            .mapToObj(i -> TestCommands.createConsumerGroup("old" + i, ConsumptionKind.LEASE))
             .map(create -> new FedCommand(Optional.empty(), create))
             .toList());
-    old.raised().apply(new Command.PutBrokerGroups(GROUPS, 0));
+    old.raised().apply(TestCommands.putBrokerGroups(GROUPS, 0));
 
     CatalogueChanges all = old.view.catalogueChanges(0, 100);
 
@@ -233,7 +233,7 @@ class CatalogueTest {
 
   @Test
   void answersAreLimitedToWholeVersions() {
-    script.apply(new Command.PutBrokerGroups(GROUPS, 0));
+    script.apply(TestCommands.putBrokerGroups(GROUPS, 0));
     long begun = script.view.catalogueVersion();
     for (int i = 0; i < 4; i++) {
       String one = "a" + i;
@@ -241,10 +241,10 @@ class CatalogueTest {
       script.entry(
           List.of(
               new FedCommand(
-                  Optional.empty(), new Command.CreateConsumerGroup(one, ConsumptionKind.LEASE)),
+                  Optional.empty(), TestCommands.createConsumerGroup(one, ConsumptionKind.LEASE)),
               new FedCommand(
                   Optional.empty(),
-                  new Command.CreateConsumerGroup(other, ConsumptionKind.LEASE))));
+                  TestCommands.createConsumerGroup(other, ConsumptionKind.LEASE))));
     }
 
     CatalogueChanges part = script.view.catalogueChanges(begun, 3);
@@ -258,12 +258,12 @@ class CatalogueTest {
 
   @Test
   void aDeletionAndItsSuccessorAreInDifferentAnswers() {
-    script.apply(new Command.PutBrokerGroups(GROUPS, 0));
+    script.apply(TestCommands.putBrokerGroups(GROUPS, 0));
     consumerGroup("billing");
     placed(script.apply(place("orders", even(0, 0, 3), 0)));
     long before = script.view.catalogueVersion();
-    script.apply(new Command.DeleteTopic("orders"));
-    script.apply(new Command.DeleteConsumerGroup("billing"));
+    script.apply(TestCommands.deleteTopic("orders"));
+    script.apply(TestCommands.deleteConsumerGroup("billing"));
     placed(script.apply(place("orders", even(0, 0, 1), 0)));
     consumerGroup("billing");
 
@@ -282,7 +282,7 @@ class CatalogueTest {
 
   @Test
   void remembersALimitedNumberOfDeletions() {
-    script.apply(new Command.PutBrokerGroups(GROUPS, 0));
+    script.apply(TestCommands.putBrokerGroups(GROUPS, 0));
     long begun = script.view.catalogueVersion();
     int limit = 20;
     var catalogue = new Catalogue(script.tables, limit);
@@ -308,13 +308,13 @@ class CatalogueTest {
   void aCopiedDeletionDoesNotReachAConsumerGroupAgain() {
     var second = Spreads.group(1);
     second.apply(copy("orders", even(1, 3, 3)));
-    var delete = new Command.DeleteConsumerGroup("billing", OptionalLong.of(9));
+    var delete = TestCommands.deleteConsumerGroup("billing", OptionalLong.of(9));
     expect(Reply.Done.class, second.apply(delete));
-    second.apply(new Command.SubscribeGroup("billing", "orders"));
+    second.apply(TestCommands.subscribeGroup("billing", "orders"));
     expect(Reply.Done.class, second.apply(delete));
     assertEquals(Optional.empty(), second.view.consumerGroup("billing"));
-    second.apply(new Command.CatalogueFollowed(9));
-    second.apply(new Command.SubscribeGroup("billing", "orders"));
+    second.apply(TestCommands.catalogueFollowed(9));
+    second.apply(TestCommands.subscribeGroup("billing", "orders"));
 
     expect(Reply.Done.class, second.apply(delete));
 

@@ -7,7 +7,6 @@ import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Rejection;
@@ -19,17 +18,19 @@ import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A consumer group gives up one topic. */
 class EndedSubscriptionTest {
-  private static final Command END = new Command.EndSubscription(GROUP, TOPIC);
+  private static final LogCommand END = TestCommands.endSubscription(GROUP, TOPIC);
 
   private final LeaseScript story = new LeaseScript(new StateScript().raised(), true, 3);
   private final StateScript script = story.script;
 
-  private void done(Command command) {
+  private void done(LogCommand command) {
     expect(Reply.Done.class, script.apply(command));
   }
 
@@ -40,7 +41,7 @@ class EndedSubscriptionTest {
   @Test
   void keepsTheOtherTopics() {
     script.topic("other", 1);
-    done(new Command.SubscribeGroup(GROUP, "other"));
+    done(TestCommands.subscribeGroup(GROUP, "other"));
 
     done(END);
     done(END);
@@ -57,7 +58,7 @@ class EndedSubscriptionTest {
     int generation = story.cursor().generation();
 
     done(END);
-    done(new Command.SubscribeGroup(GROUP, TOPIC));
+    done(TestCommands.subscribeGroup(GROUP, TOPIC));
     List<Reply.Lease> again = story.grantTo(3);
     story.advanceTime();
 
@@ -70,12 +71,12 @@ class EndedSubscriptionTest {
   @Test
   void aLaterSubscriptionHasNoneOfTheOldFilters() {
     var filter = new FilterText(FilterText.Kind.TAG, "paid");
-    done(new Command.UpdateFilters(GROUP, TOPIC, List.of(filter), List.of(), List.of()));
+    done(TestCommands.updateFilters(GROUP, TOPIC, List.of(filter), List.of(), List.of()));
     long groupId = script.view.consumerGroup(GROUP).orElseThrow().id();
     assertEquals(1, script.view.filters(groupId, story.topicId()).size());
 
     done(END);
-    done(new Command.SubscribeGroup(GROUP, TOPIC));
+    done(TestCommands.subscribeGroup(GROUP, TOPIC));
 
     assertEquals(List.of(), script.view.filters(groupId, story.topicId()));
   }
@@ -83,16 +84,16 @@ class EndedSubscriptionTest {
   @Test
   void fencesAReaderThatCommitsLate() {
     story.sendPlain(3);
-    var offsets = List.of(new Command.QueueOffset(0, 2));
-    done(new Command.CommitOffsets("reader", TOPIC, 0, offsets));
+    var offsets = List.of(TestCommands.queueOffset(0, 2));
+    done(TestCommands.commitOffsets("reader", TOPIC, 0, offsets));
 
-    done(new Command.EndSubscription("reader", TOPIC));
+    done(TestCommands.endSubscription("reader", TOPIC));
 
     expectRejected(
         Rejection.EPOCH_FENCED,
-        script.apply(new Command.CommitOffsets("reader", TOPIC, 0, offsets)));
+        script.apply(TestCommands.commitOffsets("reader", TOPIC, 0, offsets)));
     assertEquals(List.of(), script.view.progress("reader"));
-    done(new Command.CommitOffsets("reader", TOPIC, 1, List.of(new Command.QueueOffset(0, 1))));
+    done(TestCommands.commitOffsets("reader", TOPIC, 1, List.of(TestCommands.queueOffset(0, 1))));
     assertEquals(
         List.of(new StateRecords.Progress(story.topicId(), 0, 1, 1)),
         script.view.progress("reader"));
@@ -100,15 +101,15 @@ class EndedSubscriptionTest {
 
   @Test
   void leavesNoRowsWhenTheGroupIsDeleted() {
-    leavesNoRowsAfter(new Command.DeleteConsumerGroup(GROUP));
+    leavesNoRowsAfter(TestCommands.deleteConsumerGroup(GROUP));
   }
 
   @Test
   void leavesNoRowsWhenTheTopicIsDeleted() {
-    leavesNoRowsAfter(new Command.DeleteTopic(TOPIC));
+    leavesNoRowsAfter(TestCommands.deleteTopic(TOPIC));
   }
 
-  private void leavesNoRowsAfter(Command deletion) {
+  private void leavesNoRowsAfter(LogCommand deletion) {
     story.send(7, 7, 8);
     story.grantTo(3);
     byte[] leases = LeaseKeys.ofTopic(story.topicId());

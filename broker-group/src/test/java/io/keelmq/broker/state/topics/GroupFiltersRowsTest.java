@@ -5,9 +5,6 @@ import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.FromCursor;
-import io.keelmq.broker.state.model.Command.Waits;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.FilterText;
@@ -18,6 +15,8 @@ import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.GroupFilter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.GrantLeases;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -32,9 +31,9 @@ class GroupFiltersRowsTest {
   private void prepare() {
     script.raised().topic("t", 1);
     script.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 17, false, KEEP_MILLIS)));
-    script.apply(new Command.SubscribeGroup("g", "t"));
+    script.apply(TestCommands.subscribeGroup("g", "t"));
   }
 
   private static FilterText tag(String name) {
@@ -42,7 +41,7 @@ class GroupFiltersRowsTest {
   }
 
   private Reply update(List<FilterText> joined, List<Integer> left, List<Integer> expired) {
-    return script.apply(new Command.UpdateFilters("g", "t", joined, left, expired));
+    return script.apply(TestCommands.updateFilters("g", "t", joined, left, expired));
   }
 
   private List<GroupFilter> filters() {
@@ -61,9 +60,9 @@ class GroupFiltersRowsTest {
     return script.view.cursor(group(), topic(), 0).orElseThrow();
   }
 
-  private Reply grant(int judgedUpTo, FromCursor grant) {
+  private Reply grant(int judgedUpTo, GrantLeases.Grant grant) {
     return script.apply(
-        new Command.GrantLeases("g", "t", 0, 0, "c", "", 1_000, List.of(grant), judgedUpTo));
+        TestCommands.grantLeases("g", "t", 0, 0, "c", "", 1_000, List.of(grant), judgedUpTo));
   }
 
   @Test
@@ -97,7 +96,7 @@ class GroupFiltersRowsTest {
   @Test
   void isRefusedBelowItsLevel() {
     script.topic("t", 1);
-    script.apply(new Command.SubscribeGroup("g", "t"));
+    script.apply(TestCommands.subscribeGroup("g", "t"));
 
     expectRejected(Rejection.FEATURE_LEVEL, update(List.of(tag("a")), List.of(), List.of()));
   }
@@ -108,10 +107,10 @@ class GroupFiltersRowsTest {
     script.apply(StateScript.batch("p", 1, StateScript.run("t", 0, 10)));
     update(List.of(tag("a"), tag("b")), List.of(), List.of());
 
-    grant(1, new FromCursor(0, 10, List.of()));
+    grant(1, TestCommands.fromCursor(0, 10, List.of()));
     assertEquals(0, cursor().nextOffset());
 
-    grant(2, new FromCursor(0, 10, List.of()));
+    grant(2, TestCommands.fromCursor(0, 10, List.of()));
     assertEquals(10, cursor().nextOffset());
     assertEquals(10, cursor().unclaimed());
   }
@@ -126,20 +125,20 @@ class GroupFiltersRowsTest {
       long from = i * 4_000L;
       grant(
           2,
-          new FromCursor(
+          TestCommands.fromCursor(
               from,
               from + 4_000,
               List.of(),
-              List.of(new Waits(0, OffsetSet.range(from, 4_000), List.of(2)))));
+              List.of(TestCommands.waits(0, OffsetSet.range(from, 4_000), List.of(2)))));
     }
 
     assertEquals(1_000_000, cursor().waiting());
     int more = script.tables.rows(Table.LEASES) - rows;
     assertTrue(more < 2_000, more + " rows");
     // An offset reset deletes them step by step.
-    script.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 0))));
+    script.apply(TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, 0))));
     for (int i = 0; i < 50; i++) {
-      script.apply(new Command.AdvanceTime());
+      script.apply(TestCommands.advanceTime());
     }
     assertEquals(rows, script.tables.rows(Table.LEASES));
   }

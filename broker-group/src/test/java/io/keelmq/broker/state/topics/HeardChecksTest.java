@@ -9,19 +9,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.CheckSchedule;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.HeardCheck;
-import io.keelmq.broker.state.model.Command.Placing;
-import io.keelmq.broker.state.model.Command.RaiseLevel;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.HeldCounts;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -64,7 +63,7 @@ class HeardChecksTest {
       long due = script.view.nextDueMillis().orElseThrow();
       pauses.add(due - before);
       before = due;
-      script.restart().at(due - time(0)).apply(new Command.AdvanceTime());
+      script.restart().at(due - time(0)).apply(TestCommands.advanceTime());
     }
 
     assertEquals(Limits.MAX_MISSED_CHECKS + 1, pauses.size());
@@ -80,7 +79,7 @@ class HeardChecksTest {
     assertEquals(new HeldCounts(0, 1), script.view.heldCounts());
     expectRejected(
         Rejection.TRANSACTION_DECIDED,
-        script.apply(new Command.EndTransaction("deals", half, true)));
+        script.apply(TestCommands.endTransaction("deals", half, true)));
   }
 
   @Test
@@ -163,9 +162,9 @@ class HeardChecksTest {
     }
     expectRejected(Rejection.FEATURE_LEVEL, script.apply(heard(7)));
     assertEquals(7, run().heard());
-    script.apply(new RaiseLevel(2, "x"));
+    script.apply(TestCommands.raiseLevel(2, "x"));
     ask();
-    script.apply(new RaiseLevel(Feature.HEARD_CHECKS.level(), "x"));
+    script.apply(TestCommands.raiseLevel(Feature.HEARD_CHECKS.level(), "x"));
 
     ask();
 
@@ -194,18 +193,19 @@ class HeardChecksTest {
     expect(
         Reply.Done.class,
         script.apply(
-            new Command.HeardChecks(
+            TestCommands.heardChecks(
                 List.of(
-                    new HeardCheck(later, delayed, 0),
-                    new HeardCheck(later, half, 1),
-                    new HeardCheck(deals, half, 0),
-                    new HeardCheck(deals, half, 2),
-                    new HeardCheck(99, half, 1)))));
+                    TestCommands.heardCheck(later, delayed, 0),
+                    TestCommands.heardCheck(later, half, 1),
+                    TestCommands.heardCheck(deals, half, 0),
+                    TestCommands.heardCheck(deals, half, 2),
+                    TestCommands.heardCheck(99, half, 1)))));
     expectRejected(
         Rejection.INVALID,
         script.apply(
-            new Command.HeardChecks(
-                Collections.nCopies(Limits.MAX_HEARD_CHECKS + 1, new HeardCheck(deals, half, 1)))));
+            TestCommands.heardChecks(
+                Collections.nCopies(
+                    Limits.MAX_HEARD_CHECKS + 1, TestCommands.heardCheck(deals, half, 1)))));
 
     assertEquals(before, script.view.held(later, delayed));
     assertEquals(0, run().heard());
@@ -215,15 +215,15 @@ class HeardChecksTest {
   private void ask() {
     script
         .at(script.view.nextDueMillis().orElseThrow() - time(0))
-        .outcome(Optional.empty(), new Command.AdvanceTime());
+        .outcome(Optional.empty(), TestCommands.advanceTime());
   }
 
   private void hear(int check) {
     expect(Reply.Done.class, script.apply(heard(check)));
   }
 
-  private Command heard(int check) {
-    return new Command.HeardChecks(List.of(new HeardCheck(deals, half, check)));
+  private LogCommand heard(int check) {
+    return TestCommands.heardChecks(List.of(TestCommands.heardCheck(deals, half, check)));
   }
 
   private HeldRun run() {

@@ -11,14 +11,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.Capacity;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Placing;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.PlacedCommand;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.HeldCounts;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
@@ -30,6 +31,8 @@ import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.StateScript.FedCommand;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -70,10 +73,10 @@ class HeldMessagesTest {
     HeldId id = send(1, held("later", 1, 100, Placing.at(time(5_000))));
     assertEquals(0, script.view.bounds(later, 1).endOffset());
 
-    script.at(4_999).apply(new Command.AdvanceTime());
+    script.at(4_999).apply(TestCommands.advanceTime());
     assertEquals(0, script.view.bounds(later, 1).endOffset());
 
-    var outcome = script.at(5_000).outcome(Optional.empty(), new Command.AdvanceTime());
+    var outcome = script.at(5_000).outcome(Optional.empty(), TestCommands.advanceTime());
     assertTrue(outcome.effects().contains(new Effect.QueueGrew(later, 1, 1)));
     assertEquals(
         List.of(new StoredRun(0, 1, id.logIndex(), 100, 10, time(5_000))),
@@ -108,7 +111,7 @@ class HeldMessagesTest {
     HeldId first = send(2, held("later", 0, 300, Placing.at(time(100))));
     HeldId second = send(3, held("later", 0, 100, Placing.at(time(100))));
 
-    script.at(1_000).apply(new Command.AdvanceTime());
+    script.at(1_000).apply(TestCommands.advanceTime());
 
     assertEquals(
         List.of(first, second, third),
@@ -126,7 +129,7 @@ class HeldMessagesTest {
         .at(50)
         .entry(
             List.of(
-                new FedCommand(Optional.empty(), new Command.AdvanceTime()),
+                new FedCommand(Optional.empty(), TestCommands.advanceTime()),
                 new FedCommand(Optional.empty(), batch("q", 1, run("later", 0, 2, 110))),
                 new FedCommand(Optional.empty(), batch("q", 2, run("later", 0, 1, 130)))));
 
@@ -142,7 +145,7 @@ class HeldMessagesTest {
   void findsDelayedMessagesByTheTimeOfTheirPlace() {
     send(1, held("later", 0, 100, Placing.at(time(500))));
     script.at(100).apply(batch("p", 2, run("later", 0, 1)));
-    script.at(500).apply(new Command.AdvanceTime());
+    script.at(500).apply(TestCommands.advanceTime());
 
     assertEquals(1, script.view.offsetAt(later, 0, time(101)));
     assertEquals(2, script.view.offsetAt(later, 0, time(501)));
@@ -150,14 +153,14 @@ class HeldMessagesTest {
 
   @Test
   void retentionCountsFromThePlace() {
-    script.apply(new Command.AlterTopic("later", OptionalInt.empty(), OptionalLong.of(10_000)));
+    script.apply(TestCommands.alterTopic("later", OptionalInt.empty(), OptionalLong.of(10_000)));
     send(1, held("later", 0, 100, Placing.at(time(60_000))));
 
-    script.at(60_000).apply(new Command.AdvanceTime());
-    script.at(69_000).apply(new Command.AdvanceTime());
+    script.at(60_000).apply(TestCommands.advanceTime());
+    script.at(69_000).apply(TestCommands.advanceTime());
     assertEquals(0, script.view.bounds(later, 0).firstOffset());
 
-    script.at(72_000).apply(new Command.AdvanceTime());
+    script.at(72_000).apply(TestCommands.advanceTime());
     assertEquals(new StateRecords.QueueBounds(1, 1), script.view.bounds(later, 0));
     assertEquals(List.of(), script.view.runs(later, 0, 1, 1));
   }
@@ -172,7 +175,7 @@ class HeldMessagesTest {
     HeldId id = expect(Reply.Stored.class, first).held().get(1).orElseThrow();
 
     for (long millis : List.of(0L, 50L)) {
-      script.restart().at(millis).apply(new Command.AdvanceTime());
+      script.restart().at(millis).apply(TestCommands.advanceTime());
       assertEquals(
           new Reply.Stored(
               List.of(0, 1), List.of(0L, -1L), List.of(Optional.empty(), Optional.of(id)), true),
@@ -220,18 +223,18 @@ class HeldMessagesTest {
   void recallsUntilItIsDelivered() {
     HeldId id = send(1, held("later", 0, 100, Placing.at(time(50))));
     HeldId delivered = send(2, held("later", 0, 100, Placing.at(time(10))));
-    script.at(10).apply(new Command.AdvanceTime());
+    script.at(10).apply(TestCommands.advanceTime());
     var origin = new CommandOrigin(7, 1);
 
-    expectRejected(Rejection.TOPIC_NOT_FOUND, script.apply(new Command.RecallMessage("no", id)));
-    expectRejected(Rejection.HELD_NOT_FOUND, script.apply(new Command.RecallMessage("deals", id)));
+    expectRejected(Rejection.TOPIC_NOT_FOUND, script.apply(TestCommands.recallMessage("no", id)));
+    expectRejected(Rejection.HELD_NOT_FOUND, script.apply(TestCommands.recallMessage("deals", id)));
     expectRejected(
-        Rejection.HELD_NOT_FOUND, script.apply(new Command.RecallMessage("later", delivered)));
-    expect(Reply.Done.class, script.apply(origin, new Command.RecallMessage("later", id)));
-    expect(Reply.Done.class, script.apply(origin, new Command.RecallMessage("later", id)));
-    expectRejected(Rejection.HELD_NOT_FOUND, script.apply(new Command.RecallMessage("later", id)));
+        Rejection.HELD_NOT_FOUND, script.apply(TestCommands.recallMessage("later", delivered)));
+    expect(Reply.Done.class, script.apply(origin, TestCommands.recallMessage("later", id)));
+    expect(Reply.Done.class, script.apply(origin, TestCommands.recallMessage("later", id)));
+    expectRejected(Rejection.HELD_NOT_FOUND, script.apply(TestCommands.recallMessage("later", id)));
 
-    script.at(1_000).apply(new Command.AdvanceTime());
+    script.at(1_000).apply(TestCommands.advanceTime());
     assertEquals(1, script.view.bounds(later, 0).endOffset());
     assertEquals(OptionalLong.empty(), script.view.nextDueMillis());
   }
@@ -283,9 +286,9 @@ class HeldMessagesTest {
     HeldId half = send(1, held("deals", 0, 100, HALF));
     HeldId delayed = send(2, held("later", 0, 100, Placing.at(time(50))));
 
-    expectRejected(Rejection.INVALID, script.apply(new Command.RecallMessage("deals", half)));
+    expectRejected(Rejection.INVALID, script.apply(TestCommands.recallMessage("deals", half)));
     expectRejected(
-        Rejection.INVALID, script.apply(new Command.EndTransaction("later", delayed, true)));
+        Rejection.INVALID, script.apply(TestCommands.endTransaction("later", delayed, true)));
     assertEquals(new HeldCounts(2, 0), script.view.heldCounts());
   }
 
@@ -329,7 +332,7 @@ class HeldMessagesTest {
   void deliversTenThousandThatAreDueTogetherInFewSteps() {
     int runs = 1_000;
     for (int sequence = 1; sequence <= 10; sequence++) {
-      var all = new Command.Run[runs];
+      var all = new Run[runs];
       for (int i = 0; i < runs; i++) {
         all[i] = held("later", i % 2, 100 + i * 10, Placing.at(time(500)));
       }
@@ -339,7 +342,7 @@ class HeldMessagesTest {
     int steps = 0;
     script.at(500);
     while (script.view.nextDueMillis().isPresent()) {
-      var outcome = script.outcome(Optional.empty(), new Command.AdvanceTime());
+      var outcome = script.outcome(Optional.empty(), TestCommands.advanceTime());
       if (script.view.nextDueMillis().isPresent()) {
         assertTrue(outcome.effects().contains(new Effect.DueAt(time(500))));
       }
@@ -367,29 +370,30 @@ class HeldMessagesTest {
         expect(Reply.Stored.class, script.apply(byId("m1", Placing.at(time(50))))).duplicate());
     assertEquals(List.of(0L), offsets(script.apply(batch("p", 1, run("later", 1, 1)))));
 
-    script.at(50).apply(new Command.AdvanceTime());
+    script.at(50).apply(TestCommands.advanceTime());
     send(2, held("later", 0, 100, Placing.at(time(500))));
   }
 
   @Test
   void goesWithItsTopicStepByStep() {
     for (int sequence = 1; sequence <= 2; sequence++) {
-      var all = new Command.Run[1_000];
+      var all = new Run[1_000];
       for (int i = 0; i < all.length; i++) {
         all[i] = held("later", 0, 100 + i * 10, Placing.at(time(1_000_000)));
       }
       script.apply(batch("p", sequence, all));
     }
     HeldId due = send(3, held("later", 0, 100, Placing.at(time(1))));
-    script.apply(new Command.DeleteTopic("later"));
+    script.apply(TestCommands.deleteTopic("later"));
     script.topic("later", 1, TopicType.DELAY);
     long successor = script.view.topic("later").orElseThrow().id();
 
-    expectRejected(Rejection.HELD_NOT_FOUND, script.apply(new Command.RecallMessage("later", due)));
+    expectRejected(
+        Rejection.HELD_NOT_FOUND, script.apply(TestCommands.recallMessage("later", due)));
     script.at(10);
     int steps = 0;
     while (script.view.nextDueMillis().isPresent() && steps < 100) {
-      script.restart().apply(new Command.AdvanceTime());
+      script.restart().apply(TestCommands.advanceTime());
       steps++;
     }
 
@@ -433,33 +437,37 @@ class HeldMessagesTest {
     assertEquals(Optional.of(all.get(1)), script.view.held(later, second));
   }
 
-  private HeldId send(long sequence, Command.Run run) {
+  private HeldId send(long sequence, Run run) {
     var stored = expect(Reply.Stored.class, script.apply(batch("p", sequence, run)));
     assertEquals(List.of(Reply.Stored.HELD), stored.firstOffsets());
     return stored.held().get(0).orElseThrow();
   }
 
-  private void expectSendRejected(Rejection reason, Command.Run run) {
+  private void expectSendRejected(Rejection reason, Run run) {
     expectRejected(reason, script.apply(batch("x", 1, run)));
   }
 
   private List<Effect> checks(long millis) {
-    return script.at(millis).outcome(Optional.empty(), new Command.AdvanceTime()).effects().stream()
+    return script
+        .at(millis)
+        .outcome(Optional.empty(), TestCommands.advanceTime())
+        .effects()
+        .stream()
         .filter(Effect.CheckTransaction.class::isInstance)
         .toList();
   }
 
-  private static Command.SendMessages byId(String id, Placing placing) {
-    return new Command.SendMessages(
-        new Command.ClientMessageIds("c"),
-        List.of(new Command.Run("later", 0, 1, 100, 10, List.of(id), placing)));
+  private static PlacedCommand byId(String id, Placing placing) {
+    return TestCommands.placedSend(
+        TestCommands.clientMessageIds("c"),
+        List.of(TestCommands.run("later", 0, 1, 100, 10, List.of(id), placing)));
   }
 
-  private static Command commit(HeldId id) {
-    return new Command.EndTransaction("deals", id, true);
+  private static LogCommand commit(HeldId id) {
+    return TestCommands.endTransaction("deals", id, true);
   }
 
-  private static Command rollback(HeldId id) {
-    return new Command.EndTransaction("deals", id, false);
+  private static LogCommand rollback(HeldId id) {
+    return TestCommands.endTransaction("deals", id, false);
   }
 }

@@ -6,17 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.BrokerState;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Placing;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.PlacedCommand;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.StateRecords.HeldCounts;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -66,8 +68,8 @@ class HeldModelTest {
   private final Map<Long, String> topics = new HashMap<>();
   private final Map<HeldId, Long> visibleAt = new HashMap<>();
   private final Map<String, Long> nextOffsets = new HashMap<>();
-  private final List<Command.SendMessages> earlier = new ArrayList<>();
-  private final Map<Command.SendMessages, Reply.Stored> firstReplies = new HashMap<>();
+  private final List<PlacedCommand> earlier = new ArrayList<>();
+  private final Map<PlacedCommand, Reply.Stored> firstReplies = new HashMap<>();
   private long nowMillis;
   private long sequence;
   private boolean onlyHeardCount;
@@ -142,7 +144,7 @@ class HeldModelTest {
   }
 
   private void send() {
-    var runs = new ArrayList<Command.Run>();
+    var runs = new ArrayList<Run>();
     int position = 50;
     for (int i = 1 + random.nextInt(4); i > 0; i--) {
       boolean half = random.nextBoolean();
@@ -152,11 +154,11 @@ class HeldModelTest {
       var placing = half ? Placing.onCommit(random.nextInt(3) * 1_000L) : Placing.at(due);
       int count = 1 + random.nextInt(3);
       runs.add(
-          new Command.Run(
+          TestCommands.run(
               topic, random.nextInt(2), count, position, count * 10, List.of(), placing));
       position += count * 10;
     }
-    var command = StateScript.batch("p", ++sequence, runs.toArray(Command.Run[]::new));
+    var command = StateScript.batch("p", ++sequence, runs.toArray(Run[]::new));
 
     var stored = expect(Reply.Stored.class, script.apply(command));
 
@@ -201,7 +203,7 @@ class HeldModelTest {
     }
     Sent one = sent.get(id.get());
 
-    Reply reply = script.apply(new Command.RecallMessage(one.topic, id.get()));
+    Reply reply = script.apply(TestCommands.recallMessage(one.topic, id.get()));
 
     if (one.placing.half()) {
       assertTrue(reply instanceof Reply.Rejected, "seed " + seed);
@@ -223,7 +225,7 @@ class HeldModelTest {
 
     boolean waits = script.view.held(topicId(one.topic), id.get()).isPresent();
 
-    Reply reply = script.apply(new Command.EndTransaction(one.topic, id.get(), commit));
+    Reply reply = script.apply(TestCommands.endTransaction(one.topic, id.get(), commit));
 
     if (!one.placing.half()) {
       assertTrue(reply instanceof Reply.Rejected, "seed " + seed);
@@ -268,10 +270,11 @@ class HeldModelTest {
     if (random.nextInt(3) == 0) {
       return;
     }
-    var heard = new Command.HeardCheck(check.topicId(), check.held(), check.check());
-    var late = new Command.HeardCheck(check.topicId(), check.held(), check.check() - 1);
+    var heard = TestCommands.heardCheck(check.topicId(), check.held(), check.check());
+    var late = TestCommands.heardCheck(check.topicId(), check.held(), check.check() - 1);
     expect(
-        Reply.Done.class, script.apply(new Command.HeardChecks(List.of(late, heard, heard, late))));
+        Reply.Done.class,
+        script.apply(TestCommands.heardChecks(List.of(late, heard, heard, late))));
     one.heard++;
     one.missed = 0;
   }
@@ -282,7 +285,7 @@ class HeldModelTest {
   }
 
   private void advance() {
-    var outcome = script.outcome(Optional.empty(), new Command.AdvanceTime());
+    var outcome = script.outcome(Optional.empty(), TestCommands.advanceTime());
     for (Effect effect : outcome.effects()) {
       if (effect instanceof Effect.CheckTransaction check) {
         Sent one = sent.get(check.held());

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Rejection;
@@ -16,6 +15,8 @@ import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -47,13 +48,13 @@ class InheritedSubscriptionsTest {
         script.apply(StateScript.batch("p", ++sequence, StateScript.run("t", queue, count))));
   }
 
-  private void done(Command command) {
+  private void done(LogCommand command) {
     expect(Reply.Done.class, script.apply(command));
   }
 
   private void createFromLatest() {
     done(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, true)));
   }
 
@@ -61,8 +62,8 @@ class InheritedSubscriptionsTest {
     return script.view.topic("t").orElseThrow().id();
   }
 
-  private Command inherit(ConsumptionKind kind, int startQueues) {
-    return new Command.InheritSubscription(topicId(), "g", kind, startQueues);
+  private LogCommand inherit(ConsumptionKind kind, int startQueues) {
+    return TestCommands.inheritSubscription(topicId(), "g", kind, startQueues);
   }
 
   private boolean isUndecided(int queue) {
@@ -93,7 +94,7 @@ class InheritedSubscriptionsTest {
     createFromLatest();
     grow(2);
     send(1, 3);
-    done(new Command.SubscribeGroup("g", "t"));
+    done(TestCommands.subscribeGroup("g", "t"));
     assertTrue(isUndecided(1));
 
     done(inherit(ConsumptionKind.LEASE, 1));
@@ -107,11 +108,11 @@ class InheritedSubscriptionsTest {
     createFromLatest();
     grow(2);
     send(1, 3);
-    done(new Command.SubscribeGroup("g", "t"));
+    done(TestCommands.subscribeGroup("g", "t"));
 
     done(inherit(ConsumptionKind.LEASE, 2));
     assertTrue(isUndecided(1), "another broker group may know an earlier start");
-    done(new Command.SubscriptionsInherited(topicId(), 20));
+    done(TestCommands.subscriptionsInherited(topicId(), 20));
     done(inherit(ConsumptionKind.LEASE, 1));
 
     assertEquals(Map.of(1, 3L), offsets());
@@ -125,7 +126,7 @@ class InheritedSubscriptionsTest {
     send(1, 3);
     expect(
         Reply.Epoch.class,
-        script.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(1, 3)))));
+        script.apply(TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(1, 3)))));
 
     done(inherit(ConsumptionKind.LEASE, 1));
 
@@ -152,23 +153,23 @@ class InheritedSubscriptionsTest {
     grow(2);
     grow(5);
 
-    done(new Command.SubscriptionsInherited(topicId(), 20));
+    done(TestCommands.subscriptionsInherited(topicId(), 20));
     assertEquals(OptionalInt.of(1), script.view.inheritsFrom(topicId()));
     assertEquals(List.of(topicId()), script.view.inheritingTopics(0, 10));
-    done(new Command.SubscriptionsInherited(topicId(), 50));
+    done(TestCommands.subscriptionsInherited(topicId(), 50));
 
     assertEquals(List.of(), script.view.inheritingTopics(0, 10));
   }
 
   @Test
   void givesAnOffsetGroupOffsetZeroUntilItCommits() {
-    done(new Command.CreateConsumerGroup("g", ConsumptionKind.OFFSET));
+    done(TestCommands.createConsumerGroup("g", ConsumptionKind.OFFSET));
     grow(2);
     send(1, 3);
 
     done(inherit(ConsumptionKind.OFFSET, 1));
     assertEquals(Map.of(1, 0L), offsets());
-    done(new Command.CommitOffsets("g", "t", 0, List.of(new Command.QueueOffset(1, 2))));
+    done(TestCommands.commitOffsets("g", "t", 0, List.of(TestCommands.queueOffset(1, 2))));
     done(inherit(ConsumptionKind.OFFSET, 1));
 
     assertEquals(Map.of(1, 2L), offsets());
@@ -179,7 +180,7 @@ class InheritedSubscriptionsTest {
     script = new StateScript().raised();
     script.topic("t", 2);
     growWhole(3);
-    done(new Command.CommitOffsets("g", "t", 0, List.of(new Command.QueueOffset(0, 0))));
+    done(TestCommands.commitOffsets("g", "t", 0, List.of(TestCommands.queueOffset(0, 0))));
 
     growWhole(4);
 
@@ -188,12 +189,12 @@ class InheritedSubscriptionsTest {
 
   private void growWhole(int queues) {
     Spreads.placed(
-        script.apply(new Command.AlterTopic("t", OptionalInt.of(queues), OptionalLong.empty())));
+        script.apply(TestCommands.alterTopic("t", OptionalInt.of(queues), OptionalLong.empty())));
   }
 
   @Test
   void givesAnUnusedGroupTheKindThatItHasElsewhere() {
-    done(new Command.CreateConsumerGroup("g", ConsumptionKind.OFFSET));
+    done(TestCommands.createConsumerGroup("g", ConsumptionKind.OFFSET));
     grow(2);
 
     done(inherit(ConsumptionKind.LEASE, 1));
@@ -206,7 +207,7 @@ class InheritedSubscriptionsTest {
   @Test
   void givesKindOffsetToAnUnusedLeaseGroupWithSettings() {
     done(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 3, false)));
     grow(2);
 
@@ -227,14 +228,14 @@ class InheritedSubscriptionsTest {
 
   @Test
   void deletesItsRowsWithTheTopic() {
-    done(new Command.CreateConsumerGroup("g", ConsumptionKind.OFFSET));
+    done(TestCommands.createConsumerGroup("g", ConsumptionKind.OFFSET));
     grow(2);
     done(inherit(ConsumptionKind.OFFSET, 1));
     long topicId = topicId();
     long groupId = script.view.consumerGroup("g").orElseThrow().id();
 
-    done(new Command.DeleteTopic("t", OptionalLong.of(99)));
-    done(new Command.AdvanceTime());
+    done(TestCommands.deleteTopic("t", OptionalLong.of(99)));
+    done(TestCommands.advanceTime());
 
     assertFalse(script.view.isSubscribed(groupId, topicId));
     assertEquals(OptionalInt.empty(), script.view.startQueues(groupId, topicId));
@@ -244,15 +245,15 @@ class InheritedSubscriptionsTest {
   @Test
   void inheritsNothingBelowItsLevel() {
     script = new StateScript().raisedTo(4);
-    done(new Command.PutBrokerGroups(Spreads.GROUPS, 1));
+    done(TestCommands.putBrokerGroups(Spreads.GROUPS, 1));
     createFromLatest();
     grow(2);
     send(1, 3);
 
     expectRejected(Rejection.FEATURE_LEVEL, script.apply(inherit(ConsumptionKind.LEASE, 1)));
     expectRejected(
-        Rejection.FEATURE_LEVEL, script.apply(new Command.SubscriptionsInherited(topicId(), 20)));
-    done(new Command.SubscribeGroup("g", "t"));
+        Rejection.FEATURE_LEVEL, script.apply(TestCommands.subscriptionsInherited(topicId(), 20)));
+    done(TestCommands.subscribeGroup("g", "t"));
 
     assertEquals(OptionalInt.empty(), script.view.inheritsFrom(topicId()));
     assertEquals(Map.of(1, 3L), offsets());

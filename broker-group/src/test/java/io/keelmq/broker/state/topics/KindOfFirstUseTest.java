@@ -4,13 +4,12 @@ import static io.keelmq.broker.state.testing.StateScript.expect;
 import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.QueueOffset;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -20,16 +19,17 @@ class KindOfFirstUseTest {
   private final StateScript script = new StateScript();
 
   private void create(ConsumerGroupSettings settings) {
-    expect(Reply.Done.class, script.apply(new Command.CreateConsumerGroup("billing", settings)));
+    expect(Reply.Done.class, script.apply(TestCommands.createConsumerGroup("billing", settings)));
   }
 
   private Reply commit() {
     return script.apply(
-        new Command.CommitOffsets("billing", "orders", 0, List.of(new QueueOffset(0, 0))));
+        TestCommands.commitOffsets(
+            "billing", "orders", 0, List.of(TestCommands.queueOffset(0, 0))));
   }
 
   private Reply subscribe() {
-    return script.apply(new Command.SubscribeGroup("billing", "orders"));
+    return script.apply(TestCommands.subscribeGroup("billing", "orders"));
   }
 
   private ConsumerGroupSettings settings() {

@@ -9,14 +9,16 @@ import static io.keelmq.broker.state.testing.LeaseScript.TOPIC;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.QueueOffset;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogQueueOffset;
+import io.keelmq.v1.log.Trim;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,10 +43,10 @@ class MissedMessagesTest {
     begin(false, 30);
     leases.ack(leases.grantTo(10).get(0).id());
     pullerCommits(5);
-    script.apply(new Command.CommitOffsets("reader", TOPIC, 0, at(7)));
-    script.apply(new Command.CreateConsumerGroup("imported", ConsumptionKind.OFFSET));
-    script.apply(new Command.ImportOffsets("imported", TOPIC, at(12)));
-    script.apply(new Command.CommitOffsets("finished", TOPIC, 0, at(30)));
+    script.apply(TestCommands.commitOffsets("reader", TOPIC, 0, at(7)));
+    script.apply(TestCommands.createConsumerGroup("imported", ConsumptionKind.OFFSET));
+    script.apply(TestCommands.importOffsets("imported", TOPIC, at(12)));
+    script.apply(TestCommands.commitOffsets("finished", TOPIC, 0, at(30)));
 
     pass(LONG_MILLIS);
 
@@ -76,13 +78,13 @@ class MissedMessagesTest {
   void countsForRunningGroupsThatPassTheGapBeforeTheSweep() {
     begin(false, 30);
     pullerCommits(5);
-    script.apply(new Command.CommitOffsets("reader", TOPIC, 0, at(7)));
-    trim(20, new Command.ByDisk(0));
+    script.apply(TestCommands.commitOffsets("reader", TOPIC, 0, at(7)));
+    trim(20, TestCommands.byDisk(0));
 
     leases.ack(leases.grantFrom(20, 30).get(0).id());
     pullerPulls(5);
     pullerCommits(30);
-    script.apply(new Command.CommitOffsets("reader", TOPIC, 0, at(30)));
+    script.apply(TestCommands.commitOffsets("reader", TOPIC, 0, at(30)));
     pass(LONG_MILLIS);
 
     assertEquals(Map.of(SIZE, 20L), missed(GROUP));
@@ -95,9 +97,9 @@ class MissedMessagesTest {
     begin(false, 30);
     pullerCommits(0);
 
-    trim(10, new Command.ByDisk(0));
+    trim(10, TestCommands.byDisk(0));
     pullerPulls(4);
-    trim(20, new Command.ByDisk(0));
+    trim(20, TestCommands.byDisk(0));
     pullerPulls(30);
     pass(15_000);
     pullerCommits(30);
@@ -139,7 +141,7 @@ class MissedMessagesTest {
   void aGrantCountsTheDeletedMessagesOfAReadyBatchOnce() {
     begin(false, 20);
     leases.release(leases.grantTo(20).get(0).id());
-    trim(10, new Command.ByDisk(0));
+    trim(10, TestCommands.byDisk(0));
 
     leases.ack(leases.grantReady().get(0).id());
     pass(LONG_MILLIS);
@@ -151,8 +153,8 @@ class MissedMessagesTest {
   void eachDeletionKeepsItsCause() {
     begin(false, 40);
 
-    trim(10, new Command.ByDisk(0));
-    trim(15, new Command.ByPurge());
+    trim(10, TestCommands.byDisk(0));
+    trim(15, TestCommands.byPurge());
     pass(LONG_MILLIS);
 
     assertEquals(Map.of(SIZE, 10L, RESET, 5L, RETENTION, 25L), missed(GROUP));
@@ -162,7 +164,7 @@ class MissedMessagesTest {
   void aMessageThatNoFilterWantsIsNoLoss() {
     begin(false, 10);
 
-    leases.grant(new Command.FromCursor(0, 10, List.of()));
+    leases.grant(TestCommands.fromCursor(0, 10, List.of()));
     pass(LONG_MILLIS);
 
     assertEquals(Map.of(FILTER, 10L), missed(GROUP));
@@ -176,7 +178,7 @@ class MissedMessagesTest {
     pullerCommits(5);
 
     leases.seek(20);
-    script.apply(new Command.SeekOffsets(PULLER, TOPIC, at(20)));
+    script.apply(TestCommands.seekOffsets(PULLER, TOPIC, at(20)));
 
     assertEquals(Map.of(RESET, 16L), missed(GROUP));
     assertEquals(Map.of(RESET, 15L), missed(PULLER));
@@ -201,10 +203,10 @@ class MissedMessagesTest {
   void aResetCountsTheRetriesThatItDrops() {
     begin(false, 10);
     pullerCommits(0);
-    script.apply(new Command.SendBack(PULLER, TOPIC, 0, 2, 1, OptionalLong.of(600_000)));
+    script.apply(TestCommands.sendBack(PULLER, TOPIC, 0, 2, 1, OptionalLong.of(600_000)));
     pullerCommits(10);
 
-    script.apply(new Command.SeekOffsets(PULLER, TOPIC, at(10)));
+    script.apply(TestCommands.seekOffsets(PULLER, TOPIC, at(10)));
     pass(1);
 
     assertEquals(Map.of(RESET, 1L), missed(PULLER));
@@ -213,9 +215,9 @@ class MissedMessagesTest {
   @Test
   void aNewGroupHasNotMissedWhatWasDeletedBeforeItBegan() {
     begin(false, 30);
-    trim(20, new Command.ByDisk(0));
+    trim(20, TestCommands.byDisk(0));
 
-    script.apply(new Command.StartOffsets(PULLER, TOPIC, 0));
+    script.apply(TestCommands.startOffsets(PULLER, TOPIC, 0));
     pass(LONG_MILLIS);
 
     assertEquals(Map.of(RETENTION, 10L), missed(PULLER));
@@ -238,10 +240,10 @@ class MissedMessagesTest {
   void manyGroupsAreCountedInSeveralCommands() {
     begin(false, 10);
     List<String> groups = IntStream.range(0, 900).mapToObj(number -> "g" + number).toList();
-    groups.forEach(group -> script.apply(new Command.CommitOffsets(group, TOPIC, 0, at(1))));
-    trim(10, new Command.ByDisk(0));
+    groups.forEach(group -> script.apply(TestCommands.commitOffsets(group, TOPIC, 0, at(1))));
+    trim(10, TestCommands.byDisk(0));
 
-    script.at(Deletions.GRACE_MILLIS).apply(new Command.AdvanceTime());
+    script.at(Deletions.GRACE_MILLIS).apply(TestCommands.advanceTime());
     long atOnce = groups.stream().filter(group -> !missed(group).isEmpty()).count();
     pass(1);
 
@@ -255,8 +257,8 @@ class MissedMessagesTest {
     old.sendPlain(20);
 
     old.apply(
-        new Command.TrimQueues(
-            List.of(new Command.Trim(old.topicId(), 0, 5, new Command.ByPurge()))));
+        TestCommands.trimQueues(
+            List.of(TestCommands.trim(old.topicId(), 0, 5, TestCommands.byPurge()))));
     old.seek(10);
 
     assertEquals(Missed.NONE, old.script.view.missed(old.groupId(), old.topicId()));
@@ -267,7 +269,7 @@ class MissedMessagesTest {
   private void begin(boolean fifo, int messages) {
     leases = new LeaseScript(script, fifo, 3);
     script.apply(
-        new Command.AlterTopic(
+        TestCommands.alterTopic(
             TOPIC,
             OptionalInt.empty(),
             OptionalLong.of(RETENTION_MILLIS),
@@ -282,17 +284,17 @@ class MissedMessagesTest {
   }
 
   private void pullerCommits(long offset) {
-    var commit = new Command.Commit(0, offset, Command.Commit.ANY_EPOCH);
-    script.apply(new Command.SetOffsets(PULLER, TOPIC, List.of(commit)));
+    var commit = TestCommands.commit(0, offset, Commands.ANY_EPOCH);
+    script.apply(TestCommands.setOffsets(PULLER, TOPIC, List.of(commit)));
   }
 
   private void pullerPulls(long offset) {
-    script.apply(new Command.NotePull(PULLER, TOPIC, 0, offset, 0));
+    script.apply(TestCommands.notePull(PULLER, TOPIC, 0, offset, 0));
   }
 
-  private void trim(long toOffset, Command.TrimReason reason) {
+  private void trim(long toOffset, Trim reason) {
     script.apply(
-        new Command.TrimQueues(List.of(new Command.Trim(leases.topicId(), 0, toOffset, reason))));
+        TestCommands.trimQueues(List.of(TestCommands.trim(leases.topicId(), 0, toOffset, reason))));
   }
 
   /** Serves each deadline at its time. */
@@ -301,7 +303,7 @@ class MissedMessagesTest {
     for (int steps = 0; script.view.nextDueMillis().orElse(Long.MAX_VALUE) <= endMillis; steps++) {
       assertTrue(steps < 1_000, "the deadlines do not end");
       long dueMillis = Math.max(script.nowMillis(), script.view.nextDueMillis().orElseThrow());
-      script.at(dueMillis - StateScript.time(0)).apply(new Command.AdvanceTime());
+      script.at(dueMillis - StateScript.time(0)).apply(TestCommands.advanceTime());
     }
     script.at(endMillis - StateScript.time(0));
   }
@@ -315,7 +317,7 @@ class MissedMessagesTest {
     return counts(group).counts();
   }
 
-  private static List<QueueOffset> at(long offset) {
-    return List.of(new QueueOffset(0, offset));
+  private static List<LogQueueOffset> at(long offset) {
+    return List.of(TestCommands.queueOffset(0, offset));
   }
 }

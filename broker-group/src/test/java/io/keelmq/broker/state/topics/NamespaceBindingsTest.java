@@ -5,13 +5,13 @@ import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -42,7 +42,7 @@ class NamespaceBindingsTest {
   void findsTheBindingWhereverTheNameIsDivided() {
     script.topic("eu%orders", 1);
     expect(Reply.Done.class, bind("a%eu"));
-    expect(Reply.Done.class, script.apply(new Command.BindNamespace("eu%orders", "b", true)));
+    expect(Reply.Done.class, script.apply(TestCommands.bindNamespace("eu%orders", "b", true)));
 
     expectRejected(Rejection.NAMESPACE_BOUND, create("a%eu%orders"));
     expectRejected(Rejection.NAMESPACE_BOUND, create("b%eu%orders"));
@@ -67,7 +67,7 @@ class NamespaceBindingsTest {
     bind("ns");
 
     delete("orders");
-    script.apply(new Command.AdvanceTime());
+    script.apply(TestCommands.advanceTime());
 
     script.topic("ns%orders", 1);
     byte[] rows = Keys.queues(topicId);
@@ -96,7 +96,7 @@ class NamespaceBindingsTest {
     expectRejected(Rejection.INVALID, bind(""));
     expectRejected(Rejection.INVALID, bind("n s"));
     expectRejected(
-        Rejection.TOPIC_NOT_FOUND, script.apply(new Command.BindNamespace("none", "ns", true)));
+        Rejection.TOPIC_NOT_FOUND, script.apply(TestCommands.bindNamespace("none", "ns", true)));
   }
 
   @Test
@@ -104,27 +104,27 @@ class NamespaceBindingsTest {
     var old = new StateScript().raisedTo(6);
     old.topic("orders", 1);
     old.topic("ns%orders", 1);
-    old.apply(new Command.DeleteTopic("ns%orders"));
-    var bind = new Command.BindNamespace("orders", "ns", true);
+    old.apply(TestCommands.deleteTopic("ns%orders"));
+    var bind = TestCommands.bindNamespace("orders", "ns", true);
 
     expectRejected(Rejection.FEATURE_LEVEL, old.apply(bind));
-    old.apply(new Command.RaiseLevel(7, "test"));
+    old.apply(TestCommands.raiseLevel(7, "test"));
     expect(Reply.Done.class, old.apply(bind));
   }
 
   private Reply bind(String namespace) {
-    return script.apply(new Command.BindNamespace("orders", namespace, true));
+    return script.apply(TestCommands.bindNamespace("orders", namespace, true));
   }
 
   private void release(String namespace) {
-    expect(Reply.Done.class, script.apply(new Command.BindNamespace("orders", namespace, false)));
+    expect(Reply.Done.class, script.apply(TestCommands.bindNamespace("orders", namespace, false)));
   }
 
   private Reply create(String topic) {
-    return script.apply(new Command.CreateTopic(topic, TopicType.NORMAL, 1, 0));
+    return script.apply(TestCommands.createTopic(topic, TopicType.NORMAL, 1, 0));
   }
 
   private void delete(String topic) {
-    expect(Reply.Done.class, script.apply(new Command.DeleteTopic(topic)));
+    expect(Reply.Done.class, script.apply(TestCommands.deleteTopic(topic)));
   }
 }

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.QueueStart;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -24,8 +24,8 @@ class OffsetStartTest {
   @Test
   void theFirstStartStays() {
     long topic = topic();
-    script.at(1_000).apply(new Command.StartOffsets("g", "t", 0));
-    script.restart().at(2_000).apply(new Command.StartOffsets("g", "t", 0));
+    script.at(1_000).apply(TestCommands.startOffsets("g", "t", 0));
+    script.restart().at(2_000).apply(TestCommands.startOffsets("g", "t", 0));
 
     assertEquals(StateScript.time(1_000), script.view.startMillis(group(), topic));
   }
@@ -33,11 +33,11 @@ class OffsetStartTest {
   @Test
   void aDeletedTopicLeavesNoSubscription() {
     long topic = topic();
-    script.apply(new Command.StartOffsets("g", "t", 0));
+    script.apply(TestCommands.startOffsets("g", "t", 0));
     assertTrue(script.view.isSubscribed(group(), topic));
 
-    script.apply(new Command.DeleteTopic("t"));
-    script.at(60_000).apply(new Command.AdvanceTime());
+    script.apply(TestCommands.deleteTopic("t"));
+    script.at(60_000).apply(TestCommands.advanceTime());
 
     assertFalse(script.view.isSubscribed(group(), topic));
   }
@@ -55,10 +55,10 @@ class OffsetStartTest {
   @Test
   void theLowestPullStaysUntilACommit() {
     long topic = topic();
-    script.apply(new Command.NotePull("g", "t", 0, 0, 0));
+    script.apply(TestCommands.notePull("g", "t", 0, 0, 0));
     assertFalse(script.view.isSubscribed(group(), topic));
 
-    script.restart().apply(new Command.StartOffsets("g", "t", 0));
+    script.restart().apply(TestCommands.startOffsets("g", "t", 0));
     assertEquals(new QueueStart(0, true), script.view.queueStart("g", topic, 0));
 
     commit(topic);
@@ -69,12 +69,12 @@ class OffsetStartTest {
   void aResetAwaitsAPullOfItsEpoch() {
     long topic = topic();
     commit(topic);
-    script.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 0))));
+    script.apply(TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, 0))));
 
-    script.apply(new Command.NotePull("g", "t", 0, 0, 0));
+    script.apply(TestCommands.notePull("g", "t", 0, 0, 0));
     assertTrue(script.view.queueStart("g", topic, 0).awaitsPull());
 
-    script.apply(new Command.NotePull("g", "t", 0, 0, 1));
+    script.apply(TestCommands.notePull("g", "t", 0, 0, 1));
     assertEquals(QueueStart.NONE, script.view.queueStart("g", topic, 0));
   }
 
@@ -82,11 +82,11 @@ class OffsetStartTest {
   @ValueSource(booleans = {false, true})
   void aDeletionLeavesNoNotedPull(boolean ofTopic) {
     long topic = topic();
-    script.apply(new Command.NotePull("g", "t", 0, 0, 0));
+    script.apply(TestCommands.notePull("g", "t", 0, 0, 0));
     var at = new Subscription(topic, group(), 0);
 
-    script.apply(ofTopic ? new Command.DeleteTopic("t") : new Command.DeleteConsumerGroup("g"));
-    script.at(60_000).apply(new Command.AdvanceTime());
+    script.apply(ofTopic ? TestCommands.deleteTopic("t") : TestCommands.deleteConsumerGroup("g"));
+    script.at(60_000).apply(TestCommands.advanceTime());
 
     assertEquals(QueueStart.NONE, QueueStarts.find(script.tables, at));
     assertTrue(script.tables.get(Table.CATALOG, Keys.epoch(at.groupId(), topic)).isEmpty());
@@ -96,7 +96,7 @@ class OffsetStartTest {
     expect(
         Reply.Done.class,
         script.apply(
-            new Command.SetOffsets("g", "t", List.of(new Command.Commit(0, 0, 0, topicId)))));
+            TestCommands.setOffsets("g", "t", List.of(TestCommands.commit(0, 0, 0, topicId)))));
   }
 
   private long topic() {

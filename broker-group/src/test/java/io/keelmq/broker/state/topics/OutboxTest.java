@@ -5,9 +5,9 @@ import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
@@ -15,6 +15,8 @@ import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -42,14 +44,15 @@ class OutboxTest {
     HeldId notDue = hold(delay(9_000));
     Spreads.placed(move(List.of(-1L, 0L)));
 
-    var outcome = script.at(2_000).outcome(Optional.empty(), new Command.AdvanceTime());
+    var outcome = script.at(2_000).outcome(Optional.empty(), TestCommands.advanceTime());
 
     assertTrue(outcome.effects().contains(new Effect.OutboxGrew()));
     assertEquals(0, end());
     assertEquals(List.of(first, second), outbox());
-    expectRejected(Rejection.HELD_NOT_FOUND, script.apply(new Command.RecallMessage(TOPIC, first)));
+    expectRejected(
+        Rejection.HELD_NOT_FOUND, script.apply(TestCommands.recallMessage(TOPIC, first)));
 
-    script.restart().apply(new Command.HeldForwarded(topicId, List.of(first, first, notDue)));
+    script.restart().apply(TestCommands.heldForwarded(topicId, List.of(first, first, notDue)));
 
     assertEquals(List.of(second), outbox());
     assertEquals(
@@ -59,19 +62,19 @@ class OutboxTest {
 
   @Test
   void aCommitIsFinalBeforeItsMessageIsForwarded() {
-    HeldId half = hold(Command.Placing.onCommit(0));
+    HeldId half = hold(Placing.onCommit(0));
     Spreads.placed(move(List.of(-1L, 0L)));
-    var commit = new Command.EndTransaction(TOPIC, half, true);
+    var commit = TestCommands.endTransaction(TOPIC, half, true);
 
     assertEquals(List.of(Reply.Stored.HELD), StateScript.offsets(script.apply(commit)));
 
     assertTrue(expect(Reply.Stored.class, script.apply(commit)).duplicate());
     expectRejected(
         Rejection.TRANSACTION_DECIDED,
-        script.apply(new Command.EndTransaction(TOPIC, half, false)));
+        script.apply(TestCommands.endTransaction(TOPIC, half, false)));
     assertEquals(
         List.of(),
-        script.at(60_000).outcome(Optional.empty(), new Command.AdvanceTime()).effects());
+        script.at(60_000).outcome(Optional.empty(), TestCommands.advanceTime()).effects());
     assertEquals(List.of(half), outbox());
     assertEquals(0, end());
   }
@@ -81,7 +84,7 @@ class OutboxTest {
     hold(delay(1_000));
     Spreads.placed(move(List.of()));
 
-    script.at(1_000).apply(new Command.AdvanceTime());
+    script.at(1_000).apply(TestCommands.advanceTime());
 
     assertEquals(1, end());
     assertEquals(List.of(), outbox());
@@ -91,10 +94,10 @@ class OutboxTest {
   void aDeletedTopicLeavesNothingToForward() {
     hold(delay(1_000));
     Spreads.placed(move(List.of(-1L, 0L)));
-    script.at(1_000).apply(new Command.AdvanceTime());
+    script.at(1_000).apply(TestCommands.advanceTime());
 
-    script.apply(new Command.DeleteTopic(TOPIC));
-    script.at(2_000).apply(new Command.AdvanceTime());
+    script.apply(TestCommands.deleteTopic(TOPIC));
+    script.at(2_000).apply(TestCommands.advanceTime());
 
     assertEquals(Optional.empty(), script.view.outboxAfter(0, 0));
   }
@@ -111,18 +114,18 @@ class OutboxTest {
   @Test
   void level5RejectsStartsAndForwarding() {
     var old = new StateScript().raisedTo(5);
-    old.apply(new Command.PutBrokerGroups(Spreads.GROUPS, 0));
+    old.apply(TestCommands.putBrokerGroups(Spreads.GROUPS, 0));
 
     expect(Reply.Rejected.class, old.apply(place(moved(List.of(-1L, 0L)), 0)));
-    expect(Reply.Rejected.class, old.apply(new Command.HeldForwarded(1, List.of())));
+    expect(Reply.Rejected.class, old.apply(TestCommands.heldForwarded(1, List.of())));
     Spreads.placed(old.apply(place(moved(List.of()), 0)));
   }
 
-  private static Command.Placing delay(long millis) {
-    return new Command.Placing(StateScript.time(millis), false, 0);
+  private static Placing delay(long millis) {
+    return new Placing(StateScript.time(millis), false, 0);
   }
 
-  private HeldId hold(Command.Placing placing) {
+  private HeldId hold(Placing placing) {
     Reply reply =
         script.apply(StateScript.batch("p", ++sequence, StateScript.held(TOPIC, 0, 100, placing)));
     return expect(Reply.Stored.class, reply).held().get(0).orElseThrow();
@@ -145,8 +148,8 @@ class OutboxTest {
         new Spread.Moves(List.of(-1, 0), List.of(), -1, false, starts));
   }
 
-  private static Command place(Spread spread, long replaces) {
-    return new Command.PlaceTopic(TOPIC, TopicType.MIXED, 0, 0, spread, OptionalLong.of(replaces));
+  private static LogCommand place(Spread spread, long replaces) {
+    return TestCommands.placeTopic(TOPIC, TopicType.MIXED, 0, 0, spread, OptionalLong.of(replaces));
   }
 
   private long end() {

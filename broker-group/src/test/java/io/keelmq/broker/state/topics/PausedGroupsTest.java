@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Effect;
@@ -14,6 +13,8 @@ import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -23,10 +24,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Pauses of the group "g" by an operator, and by an update such as RocketMQ's tools send. */
 class PausedGroupsTest {
-  private static final Command PAUSE = new Command.PauseConsumerGroup("g", true);
-  private static final Command RESUME = new Command.PauseConsumerGroup("g", false);
-  private static final Command DISABLE = new Command.PauseConsumerGroup("g", true, true);
-  private static final Command ENABLE = new Command.PauseConsumerGroup("g", false, true);
+  private static final LogCommand PAUSE = TestCommands.pauseConsumerGroup("g", true);
+  private static final LogCommand RESUME = TestCommands.pauseConsumerGroup("g", false);
+  private static final LogCommand DISABLE = TestCommands.pauseConsumerGroup("g", true, true);
+  private static final LogCommand ENABLE = TestCommands.pauseConsumerGroup("g", false, true);
 
   private final StateScript script = new StateScript();
 
@@ -89,7 +90,7 @@ class PausedGroupsTest {
     apply(byOperator ? PAUSE : DISABLE);
 
     script.apply(
-        new Command.ConvertConsumerGroup(
+        TestCommands.convertConsumerGroup(
             "g", ConsumerGroupSettings.of(ConsumptionKind.LEASE), List.of()));
     assertEquals(
         ConsumptionKind.LEASE, script.view.consumerGroup("g").orElseThrow().settings().kind());
@@ -125,10 +126,10 @@ class PausedGroupsTest {
   }
 
   private static void create(StateScript script, ConsumptionKind kind) {
-    script.apply(new Command.CreateConsumerGroup("g", kind));
+    script.apply(TestCommands.createConsumerGroup("g", kind));
   }
 
-  private Outcome apply(Command command) {
+  private Outcome apply(LogCommand command) {
     Outcome outcome = script.outcome(Optional.empty(), command);
     expect(Reply.Done.class, outcome.reply());
     return outcome;

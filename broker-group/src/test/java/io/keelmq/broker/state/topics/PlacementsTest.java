@@ -13,7 +13,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Rejection;
@@ -25,6 +24,8 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.StateScript.FedCommand;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +39,7 @@ class PlacementsTest {
   private final StateScript first = Spreads.group(0);
   private final StateScript second = Spreads.group(1);
 
-  private static Command.PlaceTopic with(
+  private static LogCommand with(
       List<String> groups, List<Integer> homes, List<Integer> heads, int self) {
     return place("orders", new Spread(0, groups, homes, heads, self), 0);
   }
@@ -89,7 +90,7 @@ class PlacementsTest {
     expectRejected(
         Rejection.INVALID,
         first.apply(
-            new Command.PlaceTopic(
+            TestCommands.placeTopic(
                 "orders", TopicType.FIFO, 0, 0, even(0, 0, 3), OptionalLong.of(version))));
     // Positions may change, if each queue keeps the name of its group.
     var turned = new Spread(0, List.of("g2", "g0", "g1"), List.of(1, 2, 0), List.of(2), 1);
@@ -101,7 +102,7 @@ class PlacementsTest {
     var zero = List.of(0);
     List<Integer> many = Collections.nCopies(Limits.MAX_QUEUES + 1, 0);
     List<String> unknown = IntStream.range(0, 257).mapToObj(i -> "x" + i).toList();
-    for (Command.PlaceTopic wrong :
+    for (LogCommand wrong :
         List.of(
             with(List.of(), zero, zero, 0),
             with(unknown, zero, zero, 0),
@@ -122,9 +123,9 @@ class PlacementsTest {
             with(List.of("g1"), zero, zero, 0),
             with(List.of("g0"), zero, zero, -1),
             place("%DLQ%billing", even(0, 0, 3), 0),
-            new Command.PlaceTopic(
+            TestCommands.placeTopic(
                 "orders", TopicType.NORMAL, -1, 0, even(0, 0, 3), OptionalLong.of(0)),
-            new Command.PlaceTopic(
+            TestCommands.placeTopic(
                 "orders", TopicType.NORMAL, 0, -1, even(0, 0, 3), OptionalLong.of(0)))) {
       expectRejected(Rejection.INVALID, first.apply(wrong));
     }
@@ -146,17 +147,17 @@ class PlacementsTest {
   void needsItsFeatureLevel() {
     var old = new StateScript();
     expectRejected(Rejection.FEATURE_LEVEL, old.apply(place("orders", even(0, 0, 3), 0)));
-    expectRejected(Rejection.FEATURE_LEVEL, old.apply(new Command.PutBrokerGroups(GROUPS, 0)));
-    expectRejected(Rejection.FEATURE_LEVEL, old.apply(new Command.CatalogueFollowed(1)));
+    expectRejected(Rejection.FEATURE_LEVEL, old.apply(TestCommands.putBrokerGroups(GROUPS, 0)));
+    expectRejected(Rejection.FEATURE_LEVEL, old.apply(TestCommands.catalogueFollowed(1)));
     expectRejected(
-        Rejection.FEATURE_LEVEL, old.apply(new Command.DeleteTopic("orders", OptionalLong.of(1))));
+        Rejection.FEATURE_LEVEL, old.apply(TestCommands.deleteTopic("orders", OptionalLong.of(1))));
   }
 
   @Test
   void onlyTheFirstGroupDecides() {
     expectRejected(Rejection.INVALID, second.apply(place("orders", even(1, 0, 3), 0)));
     expectRejected(
-        Rejection.INVALID, second.apply(new Command.CreateTopic("t", TopicType.NORMAL, 1, 0)));
+        Rejection.INVALID, second.apply(TestCommands.createTopic("t", TopicType.NORMAL, 1, 0)));
     expectRejected(Rejection.INVALID, first.apply(copy("orders", even(0, 7, 3))));
     expectRejected(
         Rejection.INVALID, new StateScript().raised().apply(copy("orders", even(0, 7, 3))));
@@ -181,8 +182,8 @@ class PlacementsTest {
   @Test
   void aLateCopyDoesNotBringADeletedTopicBack() {
     second.apply(copy("orders", even(1, 7, 3)));
-    expect(Reply.Done.class, second.apply(new Command.DeleteTopic("orders", OptionalLong.of(9))));
-    expect(Reply.Done.class, second.apply(new Command.CatalogueFollowed(9)));
+    expect(Reply.Done.class, second.apply(TestCommands.deleteTopic("orders", OptionalLong.of(9))));
+    expect(Reply.Done.class, second.apply(TestCommands.catalogueFollowed(9)));
 
     expect(Reply.Done.class, second.apply(copy("orders", even(1, 8, 3))));
 
@@ -193,28 +194,28 @@ class PlacementsTest {
   void aCopiedDeletionDoesNotReachANewerTopic() {
     second.apply(copy("orders", even(1, 7, 3)));
 
-    expect(Reply.Done.class, second.apply(new Command.DeleteTopic("orders", OptionalLong.of(6))));
+    expect(Reply.Done.class, second.apply(TestCommands.deleteTopic("orders", OptionalLong.of(6))));
     assertTrue(second.view.topic("orders").isPresent());
-    second.apply(new Command.CatalogueFollowed(8));
-    expect(Reply.Done.class, second.apply(new Command.DeleteTopic("orders", OptionalLong.of(8))));
+    second.apply(TestCommands.catalogueFollowed(8));
+    expect(Reply.Done.class, second.apply(TestCommands.deleteTopic("orders", OptionalLong.of(8))));
     assertTrue(second.view.topic("orders").isPresent());
     // Only the catalogue deletes its topics.
-    expectRejected(Rejection.INVALID, second.apply(new Command.DeleteTopic("orders")));
+    expectRejected(Rejection.INVALID, second.apply(TestCommands.deleteTopic("orders")));
     expectRejected(
-        Rejection.INVALID, first.apply(new Command.DeleteTopic("orders", OptionalLong.of(8))));
-    second.apply(new Command.DeleteTopic("orders", OptionalLong.of(9)));
+        Rejection.INVALID, first.apply(TestCommands.deleteTopic("orders", OptionalLong.of(8))));
+    second.apply(TestCommands.deleteTopic("orders", OptionalLong.of(9)));
     assertEquals(Optional.empty(), second.view.topic("orders"));
-    expect(Reply.Done.class, second.apply(new Command.DeleteTopic("orders", OptionalLong.of(9))));
+    expect(Reply.Done.class, second.apply(TestCommands.deleteTopic("orders", OptionalLong.of(9))));
   }
 
   @Test
   void aTopicOfTheGroupItselfIsNotReplacedByACopy() {
     var late = new StateScript().raised();
     late.topic("orders", 1);
-    late.apply(new Command.PutBrokerGroups(GROUPS, 1));
+    late.apply(TestCommands.putBrokerGroups(GROUPS, 1));
 
     expectRejected(Rejection.TOPIC_EXISTS, late.apply(copy("orders", even(1, 7, 3))));
-    expect(Reply.Done.class, late.apply(new Command.DeleteTopic("orders")));
+    expect(Reply.Done.class, late.apply(TestCommands.deleteTopic("orders")));
     placed(late.apply(copy("orders", even(1, 7, 3))));
   }
 
@@ -224,8 +225,8 @@ class PlacementsTest {
 
     expectRejected(
         Rejection.INVALID,
-        first.apply(new Command.AlterTopic("orders", OptionalInt.of(9), OptionalLong.empty())));
-    expect(Reply.Done.class, first.apply(new Command.DeleteTopic("orders")));
+        first.apply(TestCommands.alterTopic("orders", OptionalInt.of(9), OptionalLong.empty())));
+    expect(Reply.Done.class, first.apply(TestCommands.deleteTopic("orders")));
 
     assertEquals(List.of(), first.view.topics());
     assertNotEquals(topic.id(), placed(first.apply(place("orders", even(0, 0, 2), 0))).id());
@@ -237,13 +238,13 @@ class PlacementsTest {
     second.apply(copy("orders", even(1, first.view.catalogueVersion(), 3)));
     first.entry(
         List.of(
-            new FedCommand(Optional.empty(), new Command.DeleteTopic("orders")),
+            new FedCommand(Optional.empty(), TestCommands.deleteTopic("orders")),
             new FedCommand(Optional.empty(), place("orders", even(0, 0, 3), 0))));
     long version = first.view.catalogueVersion();
 
-    second.apply(new Command.DeleteTopic("orders", OptionalLong.of(version)));
+    second.apply(TestCommands.deleteTopic("orders", OptionalLong.of(version)));
     Topic successor = placed(second.apply(copy("orders", even(1, version, 3))));
-    second.apply(new Command.DeleteTopic("orders", OptionalLong.of(version)));
+    second.apply(TestCommands.deleteTopic("orders", OptionalLong.of(version)));
 
     assertEquals(Optional.of(successor), second.view.topic("orders"));
   }
@@ -259,7 +260,7 @@ class PlacementsTest {
             .at(20_000)
             .outcome(
                 Optional.empty(),
-                new Command.PlaceTopic(
+                TestCommands.placeTopic(
                     "orders",
                     TopicType.NORMAL,
                     10_000,
@@ -268,7 +269,7 @@ class PlacementsTest {
                     OptionalLong.empty()));
 
     assertTrue(outcome.effects().contains(new Effect.DueAt(second.nowMillis())));
-    second.apply(new Command.AdvanceTime());
+    second.apply(TestCommands.advanceTime());
     long id = second.view.topic("orders").orElseThrow().id();
     assertEquals(new StateRecords.QueueBounds(5, 5), second.view.bounds(id, 1));
   }

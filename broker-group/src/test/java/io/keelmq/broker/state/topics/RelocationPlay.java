@@ -3,20 +3,24 @@ package io.keelmq.broker.state.topics;
 import static io.keelmq.broker.state.testing.StateScript.time;
 
 import io.keelmq.broker.state.model.BodyAddress;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Body;
-import io.keelmq.broker.state.model.Command.HeldKey;
-import io.keelmq.broker.state.model.Command.Placing;
-import io.keelmq.broker.state.model.Command.RunKey;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.PlacedCommand;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.HeldKey;
+import io.keelmq.v1.log.RunKey;
+import io.keelmq.v1.log.SettleLeases;
+import io.keelmq.v1.log.Trim;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -49,8 +53,8 @@ public final class RelocationPlay {
 
   private final Map<Place, Integer> messages = new HashMap<>();
   private final Map<HeldId, List<Integer>> waiting = new HashMap<>();
-  private final List<Command.RelocateBodies> earlier = new ArrayList<>();
-  private final Map<Command.RelocateBodies, List<List<Integer>>> copies = new HashMap<>();
+  private final List<PlacedCommand> earlier = new ArrayList<>();
+  private final Map<PlacedCommand, List<List<Integer>>> copies = new HashMap<>();
   private int nextMessage;
   private long nowMillis;
   private long sequence;
@@ -96,9 +100,9 @@ public final class RelocationPlay {
     script.topic("later", 1, TopicType.DELAY);
     script.topic("deals", 1, TopicType.TRANSACTION);
     script.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, false)));
-    script.apply(new Command.SubscribeGroup("g", "short"));
+    script.apply(TestCommands.subscribeGroup("g", "short"));
   }
 
   public void step() {
@@ -112,7 +116,7 @@ public final class RelocationPlay {
       case 3 -> decide();
       case 4 -> giveUp();
       case 5 -> trim();
-      case 6, 7 -> script.apply(new Command.AdvanceTime());
+      case 6, 7 -> script.apply(TestCommands.advanceTime());
       case 8 -> again();
       default -> relocate();
     }
@@ -126,7 +130,7 @@ public final class RelocationPlay {
           case "deals" -> Placing.onCommit(0);
           default -> Placing.AT_ONCE;
         };
-    var runs = new ArrayList<Command.Run>();
+    var runs = new ArrayList<Run>();
     var records = new ArrayList<List<Integer>>();
     int position = 50;
     for (int i = 1 + random.nextInt(2); i > 0; i--) {
@@ -138,13 +142,14 @@ public final class RelocationPlay {
       records.add(its);
       int queue = topic.equals("kept") ? random.nextInt(2) : 0;
       runs.add(
-          new Command.Run(topic, queue, count, position, count * RECORD_BYTES, List.of(), placing));
+          TestCommands.run(
+              topic, queue, count, position, count * RECORD_BYTES, List.of(), placing));
       position += count * RECORD_BYTES;
     }
     var reply =
         StateScript.expect(
             Reply.Stored.class,
-            script.apply(StateScript.batch("p", ++sequence, runs.toArray(Command.Run[]::new))));
+            script.apply(StateScript.batch("p", ++sequence, runs.toArray(Run[]::new))));
     for (int i = 0; i < runs.size(); i++) {
       put(runs.get(i).position(), records.get(i));
       if (reply.firstOffsets().get(i) == Reply.Stored.HELD) {
@@ -169,11 +174,12 @@ public final class RelocationPlay {
         .findFirst()
         .ifPresent(
             half ->
-                script.apply(new Command.EndTransaction("deals", half.id(), random.nextBoolean())));
+                script.apply(
+                    TestCommands.endTransaction("deals", half.id(), random.nextBoolean())));
     script.view.held(id("later"), Optional.empty(), 10).stream()
         .skip(random.nextInt(8))
         .findFirst()
-        .ifPresent(delayed -> script.apply(new Command.RecallMessage("later", delayed.id())));
+        .ifPresent(delayed -> script.apply(TestCommands.recallMessage("later", delayed.id())));
   }
 
   /** Turns some messages of the short-lived topic into dead letters, which outlive it. */
@@ -189,7 +195,7 @@ public final class RelocationPlay {
     var all = OffsetSet.range(next, (int) (to - next));
     var reply =
         script.apply(
-            new Command.GrantLeases(
+            TestCommands.grantLeases(
                 "g",
                 "short",
                 0,
@@ -197,22 +203,19 @@ public final class RelocationPlay {
                 "c",
                 "",
                 10_000,
-                List.of(
-                    new Command.FromCursor(next, to, List.of(new Command.Candidates(0, all))))));
+                List.of(TestCommands.fromCursor(next, to, List.of(Commands.candidates(0, all))))));
     for (var lease : StateScript.expect(Reply.Leased.class, reply).leases()) {
-      var kind =
-          random.nextBoolean() ? Command.SettlementKind.DEAD_LETTER : Command.SettlementKind.ACK;
+      var kind = random.nextBoolean() ? SettleLeases.Kind.DEAD_LETTER : SettleLeases.Kind.ACK;
       script.apply(
-          new Command.SettleLeases(
+          TestCommands.settleLeases(
               "g",
               "short",
               0,
               0,
               List.of(
-                  new Command.Settlement(
+                  TestCommands.settlement(
                       kind, lease.id(), OffsetSet.of(lease.offsets().first()), 0),
-                  new Command.Settlement(
-                      Command.SettlementKind.ACK, lease.id(), OffsetSet.EMPTY, 0))));
+                  TestCommands.settlement(SettleLeases.Kind.ACK, lease.id(), OffsetSet.EMPTY, 0))));
     }
   }
 
@@ -223,17 +226,18 @@ public final class RelocationPlay {
     long to = bounds.firstOffset() + random.nextInt(6);
     if (random.nextInt(10) == 0) {
       script.apply(
-          new Command.AlterTopic(
+          TestCommands.alterTopic(
               "kept",
               OptionalInt.empty(),
               OptionalLong.empty(),
               OptionalLong.of(random.nextInt(2) * 100L)));
     }
-    Command.TrimReason reason =
+    Trim reason =
         random.nextBoolean()
-            ? new Command.ByDisk(random.nextInt(30_000))
-            : new Command.BySize(topic.retentionBytes());
-    script.apply(new Command.TrimQueues(List.of(new Command.Trim(topic.id(), queue, to, reason))));
+            ? TestCommands.byDisk(random.nextInt(30_000))
+            : TestCommands.bySize(topic.retentionBytes());
+    script.apply(
+        TestCommands.trimQueues(List.of(TestCommands.trim(topic.id(), queue, to, reason))));
   }
 
   /** Relocates some bodies of the oldest entries. */
@@ -259,12 +263,12 @@ public final class RelocationPlay {
         if (one.run().logIndex() < below && random.nextInt(4) > 0) {
           held.computeIfAbsent(one.run().logIndex(), index -> new TreeMap<>())
               .computeIfAbsent(one.run().position(), position -> new ArrayList<>())
-              .add(new HeldKey(id(topic), one.id()));
+              .add(TestCommands.heldKey(id(topic), one.id()));
           sizes.put(one.run().address(), one.run().bytes());
         }
       }
     }
-    var bodies = new ArrayList<Body>();
+    var bodies = new ArrayList<TestCommands.Copy>();
     var records = new ArrayList<List<Integer>>();
     int position = 40;
     for (var body : sizes.entrySet()) {
@@ -274,12 +278,12 @@ public final class RelocationPlay {
       List<HeldKey> itsHeld =
           held.getOrDefault(from.logIndex(), Map.of()).getOrDefault(from.position(), List.of());
       if (bodies.size() < 40) {
-        bodies.add(new Body(from, position, body.getValue(), itsRuns, itsHeld));
+        bodies.add(TestCommands.copy(from, position, body.getValue(), itsRuns, itsHeld));
         records.add(records(from, body.getValue(), "a relocation"));
         position += body.getValue();
       }
     }
-    var command = new Command.RelocateBodies(bodies);
+    var command = TestCommands.placedRelocation(bodies);
     earlier.add(command);
     copies.put(command, records);
     if (random.nextInt(4) > 0) {
@@ -294,21 +298,22 @@ public final class RelocationPlay {
     }
   }
 
-  private void apply(Command.RelocateBodies command) {
+  private void apply(PlacedCommand command) {
     script.apply(command);
     List<List<Integer>> records = copies.get(command);
     for (int i = 0; i < records.size(); i++) {
-      put(command.bodies().get(i).position(), records.get(i));
+      put(command.bodyPositions().get(i), records.get(i));
     }
     long index = script.state().applied().index();
-    for (Body body : command.bodies()) {
-      for (RunKey key : body.runs()) {
+    for (int i = 0; i < records.size(); i++) {
+      int position = command.bodyPositions().get(i);
+      for (RunKey key : command.command().getRelocateBodies().getBodies(i).getRunsList()) {
         boolean moved =
-            script.view.runs(key.topicId(), key.queue(), key.firstOffset(), 1).stream()
+            script.view.runs(key.getTopicId(), key.getQueue(), key.getFirstOffset(), 1).stream()
                 .anyMatch(
                     run ->
-                        run.firstOffset() == key.firstOffset()
-                            && run.address().equals(new BodyAddress(index, body.position())));
+                        run.firstOffset() == key.getFirstOffset()
+                            && run.address().equals(new BodyAddress(index, position)));
         relocated += moved ? 1 : 0;
         moot += moved ? 0 : 1;
       }
@@ -323,7 +328,11 @@ public final class RelocationPlay {
           oldest[0] = Math.min(oldest[0], run.logIndex());
           List<Integer> records = records(run.address(), run.bytes(), key.toString());
           for (int i = 0; i < run.count(); i++) {
-            check(new Place(key.topicId(), key.queue(), run.firstOffset() + i), run, i, records);
+            check(
+                new Place(key.getTopicId(), key.getQueue(), run.firstOffset() + i),
+                run,
+                i,
+                records);
           }
         });
     for (String topic : List.of("later", "deals")) {
@@ -391,7 +400,7 @@ public final class RelocationPlay {
       for (int queue = 0; queue < topic.queues(); queue++) {
         long first = script.view.bounds(topic.id(), queue).firstOffset();
         for (StoredRun run : script.view.runs(topic.id(), queue, first, Integer.MAX_VALUE)) {
-          visitor.visit(new RunKey(topic.id(), queue, run.firstOffset()), run);
+          visitor.visit(TestCommands.runKey(topic.id(), queue, run.firstOffset()), run);
         }
       }
     }

@@ -10,14 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.model.BodyAddress;
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Body;
-import io.keelmq.broker.state.model.Command.HeldKey;
-import io.keelmq.broker.state.model.Command.Placing;
-import io.keelmq.broker.state.model.Command.RelocateBodies;
-import io.keelmq.broker.state.model.Command.RunKey;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
@@ -25,6 +20,9 @@ import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.StateScript.FedCommand;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.RelocatedBody;
+import io.keelmq.v1.log.RunKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,18 +43,18 @@ class RelocationTest {
     return script.view.runs(id(topic), 0, offset, 1).get(0);
   }
 
-  private Body bodyOf(String topic, long offset, int position) {
+  private TestCommands.Copy bodyOf(String topic, long offset, int position) {
     StoredRun run = stored(topic, offset);
-    return new Body(
+    return TestCommands.copy(
         run.address(),
         position,
         run.bytes(),
-        List.of(new RunKey(id(topic), 0, run.firstOffset())),
+        List.of(TestCommands.runKey(id(topic), 0, run.firstOffset())),
         List.of());
   }
 
-  private void relocate(Body... bodies) {
-    expect(Reply.Done.class, script.apply(new RelocateBodies(List.of(bodies))));
+  private void relocate(TestCommands.Copy... bodies) {
+    expect(Reply.Done.class, script.apply(TestCommands.placedRelocation(List.of(bodies))));
   }
 
   private BodyAddress now(int position) {
@@ -85,7 +83,7 @@ class RelocationTest {
   void aRepeatAndOneThatComesTooLateChangeNothing() {
     script.topic("kept", 1);
     script.apply(batch("p", 1, run("kept", 0, 3)));
-    var first = new RelocateBodies(List.of(bodyOf("kept", 0, TO)));
+    var first = TestCommands.placedRelocation(List.of(bodyOf("kept", 0, TO)));
     script.apply(first);
     BodyAddress moved = stored("kept", 0).address();
     List<String> rows = rowsBesideApplied();
@@ -94,9 +92,9 @@ class RelocationTest {
     assertEquals(rows, rowsBesideApplied());
     assertEquals(moved, stored("kept", 0).address());
 
-    var late = new RelocateBodies(List.of(bodyOf("kept", 0, TO)));
-    script.apply(new Command.DeleteTopic("kept"));
-    script.apply(new Command.AdvanceTime());
+    var late = TestCommands.placedRelocation(List.of(bodyOf("kept", 0, TO)));
+    script.apply(TestCommands.deleteTopic("kept"));
+    script.apply(TestCommands.advanceTime());
     rows = rowsBesideApplied();
     script.apply(late);
     assertEquals(rows, rowsBesideApplied());
@@ -110,15 +108,20 @@ class RelocationTest {
   void aBodyOfOtherSizeOrPlaceIsNotTakenForTheRuns() {
     script.topic("kept", 1);
     script.apply(batch("p", 1, run("kept", 0, 3)));
-    Body right = bodyOf("kept", 0, TO);
+    RelocatedBody right = bodyOf("kept", 0, TO).body();
+    var from = new BodyAddress(right.getFromLogIndex(), right.getFromPosition());
     StoredRun before = stored("kept", 0);
-    var elsewhere = new BodyAddress(right.from().logIndex(), right.from().position() + 1);
+    var elsewhere = new BodyAddress(from.logIndex(), from.position() + 1);
 
     relocate(
-        new Body(elsewhere, TO, right.bytes(), right.runs(), List.of()),
-        new Body(right.from(), TO, right.bytes() - 1, right.runs(), List.of()),
-        new Body(
-            right.from(), TO, right.bytes(), List.of(new RunKey(id("kept"), 0, 1)), List.of()));
+        TestCommands.copy(elsewhere, TO, right.getRecordBytes(), right.getRunsList(), List.of()),
+        TestCommands.copy(from, TO, right.getRecordBytes() - 1, right.getRunsList(), List.of()),
+        TestCommands.copy(
+            from,
+            TO,
+            right.getRecordBytes(),
+            List.of(TestCommands.runKey(id("kept"), 0, 1)),
+            List.of()));
 
     assertEquals(before, stored("kept", 0));
   }
@@ -127,13 +130,13 @@ class RelocationTest {
   void aRunThatItsOwnEntryMayMakeLongerIsLeftAlone() {
     script.topic("kept", 1);
     long index = script.state().applied().index() + 1;
-    var key = new RunKey(id("kept"), 0, 0);
-    var body = new Body(new BodyAddress(index, 100), 500, 10, List.of(key), List.of());
+    var key = TestCommands.runKey(id("kept"), 0, 0);
+    var body = TestCommands.copy(new BodyAddress(index, 100), 500, 10, List.of(key), List.of());
 
     script.entry(
         List.of(
             new FedCommand(Optional.empty(), batch("p", 1, run("kept", 0, 1, 100))),
-            new FedCommand(Optional.empty(), new RelocateBodies(List.of(body))),
+            new FedCommand(Optional.empty(), TestCommands.placedRelocation(List.of(body))),
             new FedCommand(Optional.empty(), batch("p", 2, run("kept", 0, 1, 110)))));
 
     assertEquals(new StoredRun(0, 2, index, 100, 20, script.nowMillis()), stored("kept", 0));
@@ -148,12 +151,12 @@ class RelocationTest {
             script.apply(batch("p", 1, held("later", 0, 50, Placing.at(time(60_000))))));
     HeldId name = reply.held().get(0).orElseThrow();
     var body =
-        new Body(
+        TestCommands.copy(
             new BodyAddress(name.logIndex(), name.position()),
             TO,
             10,
             List.of(),
-            List.of(new HeldKey(id("later"), name)));
+            List.of(TestCommands.heldKey(id("later"), name)));
 
     relocate(body);
 
@@ -162,7 +165,7 @@ class RelocationTest {
     assertEquals(moved, waiting.run().address());
     assertEquals(time(60_000), waiting.dueMillis());
     assertEquals(reply.held(), repeated(reply), "a retry of the send gets the same name");
-    script.at(60_001).apply(new Command.AdvanceTime());
+    script.at(60_001).apply(TestCommands.advanceTime());
     assertEquals(moved, stored("later", 0).address());
     assertTrue(script.view.held(id("later"), name).isEmpty());
   }
@@ -186,17 +189,19 @@ class RelocationTest {
             script.apply(batch("p", 1, held("deals", 0, 50, Placing.onCommit(0)))));
     HeldId name = reply.held().get(0).orElseThrow();
     var from = new BodyAddress(name.logIndex(), name.position());
-    relocate(new Body(from, TO, 10, List.of(), List.of(new HeldKey(id("deals"), name))));
+    relocate(
+        TestCommands.copy(
+            from, TO, 10, List.of(), List.of(TestCommands.heldKey(id("deals"), name))));
     BodyAddress moved = now(TO);
 
-    script.at(Limits.FIRST_CHECK_MILLIS + 1).apply(new Command.AdvanceTime());
+    script.at(Limits.FIRST_CHECK_MILLIS + 1).apply(TestCommands.advanceTime());
     var asked = script.view.held(id("deals"), name).orElseThrow();
     assertEquals(1, asked.checks());
     assertEquals(moved, asked.run().address(), "a check-back does not forget the new address");
 
-    script.apply(new Command.EndTransaction("deals", name, true));
+    script.apply(TestCommands.endTransaction("deals", name, true));
     assertEquals(moved, stored("deals", 0).address());
-    var again = script.apply(new Command.EndTransaction("deals", name, true));
+    var again = script.apply(TestCommands.endTransaction("deals", name, true));
     assertEquals(List.of(0L), StateScript.offsets(again));
   }
 
@@ -209,12 +214,14 @@ class RelocationTest {
             script.apply(batch("p", 1, held("later", 0, 50, Placing.at(time(60_000))))));
     HeldId name = reply.held().get(0).orElseThrow();
     var from = new BodyAddress(name.logIndex(), name.position());
-    var body = new Body(from, TO, 10, List.of(), List.of(new HeldKey(id("later"), name)));
+    var body =
+        TestCommands.copy(
+            from, TO, 10, List.of(), List.of(TestCommands.heldKey(id("later"), name)));
     relocate(body);
-    expect(Reply.Done.class, script.apply(new Command.RecallMessage("later", name)));
+    expect(Reply.Done.class, script.apply(TestCommands.recallMessage("later", name)));
 
     relocate(body);
-    script.at(60_001).apply(new Command.AdvanceTime());
+    script.at(60_001).apply(TestCommands.advanceTime());
 
     assertTrue(script.view.held(id("later"), name).isEmpty());
     assertEquals(0, script.view.bounds(id("later"), 0).endOffset());
@@ -224,11 +231,12 @@ class RelocationTest {
   void namesNoMoreRowsThanACommandMayTouch() {
     var keys = new ArrayList<RunKey>();
     for (int i = 0; i <= Limits.MAX_RELOCATED_ROWS; i++) {
-      keys.add(new RunKey(1, 0, i));
+      keys.add(TestCommands.runKey(1, 0, i));
     }
     expectRejected(
         Rejection.INVALID,
         script.apply(
-            new RelocateBodies(List.of(new Body(new BodyAddress(1, 1), 1, 1, keys, List.of())))));
+            TestCommands.placedRelocation(
+                List.of(TestCommands.copy(new BodyAddress(1, 1), 1, 1, keys, List.of())))));
   }
 }

@@ -3,13 +3,13 @@ package io.keelmq.broker.state.topics;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.testing.PassingTables;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -40,7 +40,7 @@ class RetryLinksTest {
     for (int i = 0; i < groups; i++) {
       StateScript.expect(
           Reply.Done.class,
-          script.apply(new Command.SendBack("g" + i, topic, 0, 0, 1, OptionalLong.of(60_000))));
+          script.apply(TestCommands.sendBack("g" + i, topic, 0, 0, 1, OptionalLong.of(60_000))));
     }
   }
 
@@ -60,11 +60,11 @@ class RetryLinksTest {
     searches = 0;
 
     script.apply(
-        new Command.TrimQueues(List.of(new Command.Trim(id("t"), 0, 1, new Command.ByPurge()))));
-    script.apply(new Command.DeleteTopic("t"));
+        TestCommands.trimQueues(List.of(TestCommands.trim(id("t"), 0, 1, TestCommands.byPurge()))));
+    script.apply(TestCommands.deleteTopic("t"));
 
     assertTrue(searches < 20, searches + " searches");
-    script.apply(new Command.AdvanceTime());
+    script.apply(TestCommands.advanceTime());
     assertEquals(50, script.view.heldCounts().waiting());
   }
 
@@ -73,13 +73,13 @@ class RetryLinksTest {
     retried("t", 2);
     assertEquals(2, links("t", 'p'));
 
-    script.apply(new Command.DeleteConsumerGroup("g0"));
-    script.apply(new Command.AdvanceTime());
+    script.apply(TestCommands.deleteConsumerGroup("g0"));
+    script.apply(TestCommands.advanceTime());
     assertEquals(1, links("t", 'p'));
     assertEquals(1, links("%RETRY%g1", 's'));
 
-    script.apply(new Command.DeleteTopic("t"));
-    script.apply(new Command.AdvanceTime());
+    script.apply(TestCommands.deleteTopic("t"));
+    script.apply(TestCommands.advanceTime());
     assertEquals(0, links("%RETRY%g1", 's'));
   }
 }

@@ -13,16 +13,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
-import io.keelmq.broker.state.model.Command.Candidates;
-import io.keelmq.broker.state.model.Command.FromCursor;
-import io.keelmq.broker.state.model.Command.QueueOffset;
-import io.keelmq.broker.state.model.Command.Settlement;
-import io.keelmq.broker.state.model.Command.SettlementKind;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
@@ -32,6 +28,8 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -94,15 +92,15 @@ class SpreadTopicTest {
   void deliversWhatWasPendingWhenTheQueueWasClosed() {
     var delayed = even(1, 9, 6);
     script.apply(
-        new Command.PlaceTopic("later", TopicType.DELAY, 0, 0, delayed, OptionalLong.empty()));
-    var placing = Command.Placing.at(script.nowMillis() + 1_000);
-    var run = new Command.Run("later", 4, 1, 100, 10, List.of(), placing);
+        TestCommands.placeTopic("later", TopicType.DELAY, 0, 0, delayed, OptionalLong.empty()));
+    var placing = Placing.at(script.nowMillis() + 1_000);
+    var run = TestCommands.run("later", 4, 1, 100, 10, List.of(), placing);
     expect(Reply.Stored.class, script.apply(batch("p", 1, run)));
     var closed = new Spread(10, GROUPS, delayed.homes(), List.of(0), 1);
     script.apply(
-        new Command.PlaceTopic("later", TopicType.DELAY, 0, 0, closed, OptionalLong.empty()));
+        TestCommands.placeTopic("later", TopicType.DELAY, 0, 0, closed, OptionalLong.empty()));
 
-    script.at(2_000).apply(new Command.AdvanceTime());
+    script.at(2_000).apply(TestCommands.advanceTime());
 
     long id = script.view.topic("later").orElseThrow().id();
     assertEquals(1, script.view.bounds(id, 4).endOffset());
@@ -112,12 +110,12 @@ class SpreadTopicTest {
   void consumesItsOwnQueuesOnly() {
     script.apply(batch("p", 1, run("orders", 4, 3)));
     script.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "billing", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 2, true)));
     long groupId = script.view.consumerGroup("billing").orElseThrow().id();
     assertFalse(script.view.isSubscribed(groupId, topicId));
 
-    script.apply(new Command.SubscribeGroup("billing", "orders"));
+    script.apply(TestCommands.subscribeGroup("billing", "orders"));
 
     assertTrue(script.view.isSubscribed(groupId, topicId));
     assertEquals(
@@ -127,23 +125,26 @@ class SpreadTopicTest {
     expect(
         Reply.Done.class,
         script.apply(
-            new Command.UpdateFilters("billing", "orders", List.of(filter), List.of(), List.of())));
-    var nothing = new FromCursor(0, 0, List.of());
+            TestCommands.updateFilters(
+                "billing", "orders", List.of(filter), List.of(), List.of())));
+    var nothing = TestCommands.fromCursor(0, 0, List.of());
     expectRejected(
         Rejection.QUEUE_NOT_FOUND,
         script.apply(
-            new Command.GrantLeases(
+            TestCommands.grantLeases(
                 "billing", "orders", 0, 0, "c", "", 1_000, List.of(nothing), 1)));
     expectRejected(
         Rejection.QUEUE_NOT_FOUND,
-        script.apply(new Command.SettleLeases("billing", "orders", 2, 0, List.of())));
+        script.apply(TestCommands.settleLeases("billing", "orders", 2, 0, List.of())));
     for (int queue = 0; queue < 6; queue++) {
       Reply seek =
           script.apply(
-              new Command.SeekOffsets("billing", "orders", List.of(new QueueOffset(queue, 0))));
+              TestCommands.seekOffsets(
+                  "billing", "orders", List.of(TestCommands.queueOffset(queue, 0))));
       Reply commit =
           script.apply(
-              new Command.CommitOffsets("audit", "orders", 0, List.of(new QueueOffset(queue, 0))));
+              TestCommands.commitOffsets(
+                  "audit", "orders", 0, List.of(TestCommands.queueOffset(queue, 0))));
       if (queue % 3 == 1) {
         expect(Reply.Epoch.class, seek);
         expect(Reply.Done.class, commit);
@@ -159,9 +160,9 @@ class SpreadTopicTest {
     var none = new Spread(8, GROUPS, List.of(0), List.of(0), 1);
     script.apply(copy("bills", none));
     script.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "billing", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 2, true)));
-    script.apply(new Command.SubscribeGroup("billing", "bills"));
+    script.apply(TestCommands.subscribeGroup("billing", "bills"));
     assertEquals(List.of(), script.view.progress("billing"));
 
     script.apply(copy("bills", new Spread(9, GROUPS, List.of(0, 1), List.of(0, 1), 1)));
@@ -169,8 +170,8 @@ class SpreadTopicTest {
 
     long billsId = script.view.topic("bills").orElseThrow().id();
     assertEquals(List.of(new Progress(billsId, 1, 0, 0)), script.view.progress("billing"));
-    script.apply(new Command.DeleteTopic("bills", OptionalLong.of(10)));
-    script.apply(new Command.AdvanceTime());
+    script.apply(TestCommands.deleteTopic("bills", OptionalLong.of(10)));
+    script.apply(TestCommands.advanceTime());
     assertEquals(0, script.tables.rows(Table.LEASES));
     long groupId = script.view.consumerGroup("billing").orElseThrow().id();
     assertFalse(script.view.isSubscribed(groupId, billsId));
@@ -179,18 +180,20 @@ class SpreadTopicTest {
   @Test
   void deadLettersGoToTheQueueWithTheNumberOfTheGroup() {
     script.apply(batch("p", 1, run("orders", 4, 3)));
-    script.apply(new Command.SubscribeGroup("billing", "orders"));
-    var grant = new FromCursor(0, 3, List.of(new Candidates(0, OffsetSet.range(0, 3))));
+    script.apply(TestCommands.subscribeGroup("billing", "orders"));
+    var grant =
+        TestCommands.fromCursor(0, 3, List.of(Commands.candidates(0, OffsetSet.range(0, 3))));
     var leased =
         expect(
             Reply.Leased.class,
             script.apply(
-                new Command.GrantLeases(
+                TestCommands.grantLeases(
                     "billing", "orders", 4, 0, "c", "", 1_000, List.of(grant))));
     var settlement =
-        new Settlement(SettlementKind.DEAD_LETTER, leased.leases().get(0).id(), OffsetSet.EMPTY, 0);
+        TestCommands.settlement(
+            SettleLeases.Kind.DEAD_LETTER, leased.leases().get(0).id(), OffsetSet.EMPTY, 0);
 
-    script.apply(new Command.SettleLeases("billing", "orders", 4, 0, List.of(settlement)));
+    script.apply(TestCommands.settleLeases("billing", "orders", 4, 0, List.of(settlement)));
 
     Topic topic = script.view.topic("%DLQ%billing").orElseThrow();
     assertEquals(Optional.of(Spread.ofOneQueue("g1", 1)), topic.spread());
@@ -201,13 +204,13 @@ class SpreadTopicTest {
     expectRejected(
         Rejection.INVALID,
         script.apply(
-            new Command.AlterTopic("%DLQ%billing", OptionalInt.of(3), OptionalLong.empty())));
+            TestCommands.alterTopic("%DLQ%billing", OptionalInt.of(3), OptionalLong.empty())));
     var altered =
         expect(
             Reply.TopicSettings.class,
             script.apply(
-                new Command.AlterTopic("%DLQ%billing", OptionalInt.empty(), OptionalLong.of(9))));
+                TestCommands.alterTopic("%DLQ%billing", OptionalInt.empty(), OptionalLong.of(9))));
     assertEquals(topic.spread(), altered.topic().spread());
-    expect(Reply.Done.class, script.apply(new Command.DeleteTopic("%DLQ%billing")));
+    expect(Reply.Done.class, script.apply(TestCommands.deleteTopic("%DLQ%billing")));
   }
 }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Reply;
@@ -15,6 +14,8 @@ import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.LogCommand;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,7 +36,7 @@ class TentativeStartTest {
   void sendThreeMessages() {
     Spreads.placed(script.apply(Spreads.copy("t", Spreads.even(1, 5, 3))));
     done(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, true)));
     topicId = script.view.topic("t").orElseThrow().id();
     groupId = script.view.consumerGroup("g").orElseThrow().id();
@@ -48,12 +49,12 @@ class TentativeStartTest {
     script.at(4_000);
   }
 
-  private void done(Command command) {
+  private void done(LogCommand command) {
     expect(Reply.Done.class, script.apply(command));
   }
 
   private void start(long millis) {
-    done(new Command.StartSubscription("g", "t", millis));
+    done(TestCommands.startSubscription("g", "t", millis));
   }
 
   private boolean isUndecided() {
@@ -103,7 +104,7 @@ class TentativeStartTest {
   @Test
   void keepsAReset() {
     start(0);
-    var reset = new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(QUEUE, 3)));
+    var reset = TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(QUEUE, 3)));
     expect(Reply.Epoch.class, script.apply(reset));
     assertFalse(isUndecided());
 
@@ -126,10 +127,10 @@ class TentativeStartTest {
   void outlastsTheAnnouncementOfAnEarlierSubscription() {
     start(0);
     start(time(1_500));
-    done(new Command.EndSubscription("g", "t"));
+    done(TestCommands.endSubscription("g", "t"));
     start(0);
 
-    done(new Command.SubscriptionAnnounced(topicId, groupId));
+    done(TestCommands.subscriptionAnnounced(topicId, groupId));
 
     assertTrue(isUndecided());
   }
@@ -137,7 +138,7 @@ class TentativeStartTest {
   @Test
   void aResetOfAnotherQueueStartsTentatively() {
     growToFiveQueues();
-    var reset = new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(4, 0)));
+    var reset = TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(4, 0)));
     expect(Reply.Epoch.class, script.apply(reset));
     assertTrue(isUndecided());
 
@@ -158,7 +159,7 @@ class TentativeStartTest {
   @Test
   void anInheritedStartIsTentativeInOlderQueues() {
     growToFiveQueues();
-    done(new Command.InheritSubscription(topicId, "g", ConsumptionKind.LEASE, 3, time(2_500)));
+    done(TestCommands.inheritSubscription(topicId, "g", ConsumptionKind.LEASE, 3, time(2_500)));
     assertTrue(isUndecided());
 
     start(time(1_500));

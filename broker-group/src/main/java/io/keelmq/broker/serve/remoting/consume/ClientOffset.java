@@ -2,9 +2,10 @@ package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.serve.remoting.consume.OffsetState.Event;
 import io.keelmq.broker.serve.remoting.consume.Sessions.Lookup;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.StateRecords.QueueStart;
 import io.keelmq.route.QueueChain;
+import io.keelmq.v1.log.SetOffsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -416,7 +417,7 @@ final class ClientOffset {
   }
 
   /** Returns what is to be stored in a link for a commit; empty if it is unchanged or stale. */
-  Optional<Command.Commit> commit(QueueChain.Link link, long offset) {
+  Optional<SetOffsets.Commit> commit(QueueChain.Link link, long offset) {
     long inLink = link.nearest(offset);
     if (inLink == lastCommits.getOrDefault(link.queue(), NONE)
         || !isSinceMove(offset)
@@ -427,14 +428,16 @@ final class ClientOffset {
     movedFrom = NONE;
     lastCommits.put(link.queue(), inLink);
     return Optional.of(
-        new Command.Commit(
-            link.queue(),
-            inLink,
-            epochs.getOrDefault(link.queue(), Command.Commit.ANY_EPOCH),
-            origin
-                .filter(it -> it.queue() == link.queue())
-                .map(Origin::topicId)
-                .orElse(Command.Commit.ANY_TOPIC)));
+        SetOffsets.Commit.newBuilder()
+            .setQueue(link.queue())
+            .setOffset(inLink)
+            .setEpoch(epochs.getOrDefault(link.queue(), Commands.ANY_EPOCH))
+            .setTopicId(
+                origin
+                    .filter(it -> it.queue() == link.queue())
+                    .map(Origin::topicId)
+                    .orElse(Commands.ANY_TOPIC))
+            .build());
   }
 
   /** Whether this offset was the last commit in each link. */

@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.v1.log.SetOffsets;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,11 +30,11 @@ final class Commits {
   /** Replicates commits. It does not throw. */
   @FunctionalInterface
   interface Store {
-    CompletableFuture<Void> commit(String group, String topic, List<Command.Commit> commits);
+    CompletableFuture<Void> commit(String group, String topic, List<SetOffsets.Commit> commits);
   }
 
   private static final class Batch {
-    final Map<Integer, Command.Commit> byQueue = new TreeMap<>();
+    final Map<Integer, SetOffsets.Commit> byQueue = new TreeMap<>();
     final CompletableFuture<Void> stored = new CompletableFuture<>();
     long shortestDelayMillis = Long.MAX_VALUE;
     boolean due;
@@ -57,7 +57,7 @@ final class Commits {
    * @param delayMillis how long the commit may wait for others
    * @return completes when it, or a later commit of its queue, is stored
    */
-  CompletableFuture<Void> add(Part part, Command.Commit commit, long delayMillis) {
+  CompletableFuture<Void> add(Part part, SetOffsets.Commit commit, long delayMillis) {
     Batch batch;
     synchronized (this) {
       if (collecting.size() >= MAX_PARTS && !collecting.containsKey(part)) {
@@ -65,7 +65,7 @@ final class Commits {
             new RemotingException(ResponseCode.BUSY, "too many commits are waiting: try again"));
       }
       batch = collecting.computeIfAbsent(part, first -> new Batch());
-      batch.byQueue.put(commit.queue(), commit);
+      batch.byQueue.put(commit.getQueue(), commit);
     }
     hasten(part, delayMillis);
     return batch.stored;

@@ -9,13 +9,14 @@ import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.members.Cohorts;
 import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.broker.serve.rpc.FilterLists;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.remoting.Connection;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.StoredFilters;
+import io.keelmq.v1.log.HandOver;
+import io.keelmq.v1.log.SetMemberFilters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -55,7 +56,7 @@ final class HandOvers {
    */
   record Puller(Connection connection, QueueSession session, long version, boolean namesFilter) {}
 
-  private record Update(String brokerGroup, Command.SetMemberFilters command) {}
+  private record Update(String brokerGroup, SetMemberFilters command) {}
 
   private final RemotingContext context;
   private final OffsetCalls calls;
@@ -89,7 +90,13 @@ final class HandOvers {
   private CompletableFuture<List<FilterText>> storeFilters(
       String home, String group, String topic, Cohorts cohorts) {
     return updates.callAnyway(
-        new Update(home, new Command.SetMemberFilters(group, topic, cohorts.filters(topic))));
+        new Update(
+            home,
+            SetMemberFilters.newBuilder()
+                .setConsumerGroup(group)
+                .setTopic(topic)
+                .addAllFilters(cohorts.filters(topic).stream().map(FilterText::toProto).toList())
+                .build()));
   }
 
   /**
@@ -194,8 +201,13 @@ final class HandOvers {
         return completedFuture(Verdict.FOLLOW);
       }
       var handOver =
-          new Command.HandOver(
-              at.group(), topicId, target.link().queue(), wantedByOthers, obstacle.orElse(""));
+          HandOver.newBuilder()
+              .setConsumerGroup(at.group())
+              .setTopicId(topicId)
+              .setQueue(target.link().queue())
+              .addAllOffsets(wantedByOthers)
+              .setObstacle(obstacle.orElse(""))
+              .build();
       return calls.handOver(at.topic(), handOver).thenApply(stored -> Verdict.DELIVER);
     }
 

@@ -8,7 +8,7 @@ import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.members.Member;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Frame;
@@ -21,6 +21,7 @@ import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ClientRefusal.Cause;
 import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchResponse;
+import io.keelmq.v1.log.SetOffsets;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -359,11 +360,15 @@ final class Offsets {
     // A comparison that is under way must not repair the commit that this one replaces.
     session.offset.forget(link);
     // A caller that does not consume the queue is a tool, whose offset counts in any epoch.
-    Optional<Command.Commit> commit =
+    Optional<SetOffsets.Commit> commit =
         session.offset.hasPulled()
             ? session.offset.commit(link, offset)
             : Optional.of(
-                new Command.Commit(link.queue(), link.nearest(offset), Command.Commit.ANY_EPOCH));
+                SetOffsets.Commit.newBuilder()
+                    .setQueue(link.queue())
+                    .setOffset(link.nearest(offset))
+                    .setEpoch(Commands.ANY_EPOCH)
+                    .build());
     return queues
         .homeOf(session.at.topic(), link.queue())
         .flatMap(home -> commit.map(it -> commits.add(part(session.at, home.group()), it, 0)))
@@ -394,7 +399,7 @@ final class Offsets {
     if (part.isEmpty()) {
       return;
     }
-    Optional<Command.Commit> commit = session.offset.commit(link, offset);
+    Optional<SetOffsets.Commit> commit = session.offset.commit(link, offset);
     if (commit.isEmpty()) {
       // A pull may have brought the same offset, which then waits for longer.
       if (delayMillis < PULL_COMMIT_MILLIS) {

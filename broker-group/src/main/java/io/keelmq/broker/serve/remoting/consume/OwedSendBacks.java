@@ -1,7 +1,7 @@
 package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.serve.remoting.message.MessageAddress;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.v1.log.SetOffsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -88,9 +88,10 @@ final class OwedSendBacks implements Commits.Store {
   }
 
   @Override
-  public CompletableFuture<Void> commit(String group, String topic, List<Command.Commit> commits) {
-    Function<Command.Commit, Key> keys =
-        commit -> new Key(group, MessageAddress.of(topic, commit.queue(), 0));
+  public CompletableFuture<Void> commit(
+      String group, String topic, List<SetOffsets.Commit> commits) {
+    Function<SetOffsets.Commit, Key> keys =
+        commit -> new Key(group, MessageAddress.of(topic, commit.getQueue(), 0));
     return CompletableFuture.allOf(
             commits.stream()
                 .filter(commit -> passesDebt(keys.apply(commit), commit))
@@ -112,7 +113,7 @@ final class OwedSendBacks implements Commits.Store {
     return debts.containsKey(new Key(group, MessageAddress.of(topic, queue, 0)));
   }
 
-  private synchronized boolean passesDebt(Key key, Command.Commit commit) {
+  private synchronized boolean passesDebt(Key key, SetOffsets.Commit commit) {
     Debt debt = debts.get(key);
     if (debt == null) {
       return false;
@@ -120,7 +121,7 @@ final class OwedSendBacks implements Commits.Store {
     long lowest =
         Math.min(
             debt.offsets.first(), debt.restFrom < debt.restTo ? debt.restFrom : Long.MAX_VALUE);
-    return key.start().at(lowest).offsetBelow(commit.offset()).isPresent();
+    return key.start().at(lowest).offsetBelow(commit.getOffset()).isPresent();
   }
 
   private Stream<CompletableFuture<Boolean>> repeat(Key key) {

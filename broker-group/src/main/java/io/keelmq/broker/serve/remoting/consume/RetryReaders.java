@@ -6,12 +6,12 @@ import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.broker.serve.remoting.members.Cohorts;
 import io.keelmq.broker.serve.remoting.members.Member;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.remoting.Connection;
 import io.keelmq.v1.DeadLetterReason;
 import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.ReadBatch;
+import io.keelmq.v1.log.HandOver;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -121,12 +121,13 @@ record RetryReaders(OffsetCalls calls, ClientDirectory members, OwedSendBacks ow
       }
     }
     var letters =
-        new Command.HandOver(
-            at.group(),
-            found.getTopicId(),
-            at.queue(),
-            dead,
-            cohorts.obstacle().orElse(MEMBER_LEFT));
+        HandOver.newBuilder()
+            .setConsumerGroup(at.group())
+            .setTopicId(found.getTopicId())
+            .setQueue(at.queue())
+            .addAllOffsets(dead)
+            .setObstacle(cohorts.obstacle().orElse(MEMBER_LEFT))
+            .build();
     return calls
         .markRetries(at.group(), at.queue(), others, false)
         .thenCombine(calls.handOver(at.topic(), letters), (reserved, stored) -> own.build());

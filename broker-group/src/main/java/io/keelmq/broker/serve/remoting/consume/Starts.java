@@ -3,10 +3,10 @@ package io.keelmq.broker.serve.remoting.consume;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.remoting.Connection;
 import io.keelmq.route.QueueChain.Link;
 import io.keelmq.v1.FetchResponse;
+import io.keelmq.v1.log.NotePull;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 
@@ -82,7 +82,13 @@ record Starts(
 
   private CompletableFuture<Void> notePull(ConsumedQueue at, Link link, long offset, long epoch) {
     return calls.notePull(
-        new Command.NotePull(at.group(), at.topic(), link.queue(), offset, epoch));
+        NotePull.newBuilder()
+            .setConsumerGroup(at.group())
+            .setTopic(at.topic())
+            .setQueue(link.queue())
+            .setOffset(offset)
+            .setEpoch(epoch)
+            .build());
   }
 
   private static CompletableFuture<Void> whenStored(

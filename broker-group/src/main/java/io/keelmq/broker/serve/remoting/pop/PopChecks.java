@@ -5,13 +5,13 @@ import io.keelmq.broker.serve.read.MessageFilter;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.remoting.BrokerNames;
 import io.keelmq.v1.PopRequest;
 import io.keelmq.v1.SettlePoppedRequest;
 import io.keelmq.v1.SettlementKind;
+import io.keelmq.v1.log.SettleLeases;
 import java.util.Map;
 import java.util.Optional;
 
@@ -23,14 +23,14 @@ final class PopChecks {
 
   static final long MAX_WAIT_MILLIS = 20_000;
 
-  static final Map<SettlementKind, Command.SettlementKind> KINDS =
+  static final Map<SettlementKind, SettleLeases.Kind> KINDS =
       Map.of(
           SettlementKind.ACK,
-          Command.SettlementKind.ACK,
+          SettleLeases.Kind.ACK,
           SettlementKind.NACK,
-          Command.SettlementKind.NACK,
+          SettleLeases.Kind.NACK,
           SettlementKind.RELEASE,
-          Command.SettlementKind.RELEASE);
+          SettleLeases.Kind.RELEASE);
 
   private PopChecks() {}
 

@@ -14,13 +14,14 @@ import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.v1.GetGroupUseResponse;
 import io.keelmq.v1.PopsGrpc;
 import io.keelmq.v1.SettlePoppedRequest;
 import io.keelmq.v1.SettlePoppedResponse;
 import io.keelmq.v1.StartPoppingRequest;
 import io.keelmq.v1.StartPoppingResponse;
+import io.keelmq.v1.log.AssignPops;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -90,7 +91,7 @@ record PoppedGroup(
     context
         .replica()
         .propose(
-            new Command.AssignPops(consumerGroup),
+            Commands.of(AssignPops.newBuilder().setConsumerGroup(consumerGroup)),
             outcome -> done.accept(LeaderCall.answer(outcome, reply -> started)));
   }
 

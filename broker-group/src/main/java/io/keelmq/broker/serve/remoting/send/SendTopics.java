@@ -12,7 +12,7 @@ import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.common.ResourceNames;
@@ -28,6 +28,8 @@ import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.Origin;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.PutTopic;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -151,12 +153,13 @@ record SendTopics(RemotingContext context, Origins origins) {
                     : failedFuture(failure));
   }
 
-  private static Command command(Topic topic) {
-    return new Command.CreateTopic(
-        topic.getTopic(),
-        ReplyMapper.type(topic.getType()),
-        topic.getQueues(),
-        topic.getRetentionMillis());
+  private static LogCommand command(Topic topic) {
+    return Commands.of(
+        PutTopic.newBuilder()
+            .setTopic(topic.getTopic())
+            .setTypeValue(ReplyMapper.type(topic.getType()).code())
+            .setQueues(topic.getQueues())
+            .setRetentionMillis(topic.getRetentionMillis()));
   }
 
   private static Optional<Topic> created(Reply reply) {

@@ -3,8 +3,8 @@ package io.keelmq.broker.serve.api.testing;
 import io.keelmq.broker.Membership;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Refused;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +26,7 @@ public final class NoMembership implements Membership {
 
   @Override
   public CompletableFuture<ProposalOutcome> change(
-      CommandOrigin origin, Command.Membership change, boolean force) {
+      CommandOrigin origin, LogCommand change, boolean force) {
     return CompletableFuture.failedFuture(refused());
   }
 

@@ -14,9 +14,9 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
 import io.keelmq.broker.simulation.cluster.ScriptedReplica;
 import io.keelmq.broker.simulation.world.World;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.StreamsGrpc;
 import java.time.Duration;
@@ -204,7 +204,7 @@ public abstract class ServingCluster implements AutoCloseable {
   }
 
   public final void createTopic(String name, TopicType type, int queues) {
-    group.apply(new Command.CreateTopic(name, type, queues, 0));
+    group.apply(TestCommands.createTopic(name, type, queues, 0));
   }
 
   /** The counters of a node's replica of the first group. */

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.remoting.consume.Pulls.Reader;
 import io.keelmq.broker.serve.remoting.consume.Sessions.Lookup;
-import io.keelmq.broker.state.model.Command.Commit;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.route.QueueChain;
 import java.util.Map;
 import java.util.Optional;
@@ -26,10 +26,10 @@ class ClientOffsetTest {
   void skipsAnUnchangedCommitUntilItIsKnownToBeMissing() {
     offset.begin(Map.of(3, 2L));
 
-    assertEquals(Optional.of(new Commit(3, 10, 2)), offset.commit(CHAIN.last(), 10));
+    assertEquals(Optional.of(TestCommands.commit(3, 10, 2)), offset.commit(CHAIN.last(), 10));
     assertEquals(Optional.empty(), offset.commit(CHAIN.last(), 10));
     assertTrue(offset.forget(CHAIN.last(), 10));
-    assertEquals(Optional.of(new Commit(3, 10, 2)), offset.commit(CHAIN.last(), 10));
+    assertEquals(Optional.of(TestCommands.commit(3, 10, 2)), offset.commit(CHAIN.last(), 10));
   }
 
   @Test
@@ -37,7 +37,7 @@ class ClientOffsetTest {
     offset.begin(Map.of(3, 2L));
 
     assertEquals(OptionalLong.of(4), offset.resetIn(position(3, 4)));
-    assertEquals(Optional.of(new Commit(3, 10, 2)), offset.commit(CHAIN.last(), 10));
+    assertEquals(Optional.of(TestCommands.commit(3, 10, 2)), offset.commit(CHAIN.last(), 10));
     offset.begin(Map.of(3, 3L));
     assertEquals(OptionalLong.empty(), offset.resetIn(position(3, 4)));
   }
@@ -47,7 +47,7 @@ class ClientOffsetTest {
     offset.begin(Map.of(3, 2L));
 
     assertEquals(OptionalLong.empty(), offset.resetIn(position(0, 4)));
-    assertEquals(Optional.of(new Commit(3, 10, 0)), offset.commit(CHAIN.last(), 10));
+    assertEquals(Optional.of(TestCommands.commit(3, 10, 0)), offset.commit(CHAIN.last(), 10));
   }
 
   @Test
@@ -58,7 +58,7 @@ class ClientOffsetTest {
 
     assertEquals(Optional.empty(), offset.commit(CHAIN.last(), 100));
     assertEquals(Optional.empty(), offset.commit(CHAIN.last(), 1));
-    assertEquals(Optional.of(new Commit(3, 6, 3)), offset.commit(CHAIN.last(), 6));
+    assertEquals(Optional.of(TestCommands.commit(3, 6, 3)), offset.commit(CHAIN.last(), 6));
   }
 
   @Test

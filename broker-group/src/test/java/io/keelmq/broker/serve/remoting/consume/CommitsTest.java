@@ -4,9 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.state.model.Command.Commit;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.log.SetOffsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,7 @@ class CommitsTest {
 
   private static final Commits.Part PART = new Commits.Part("billing", "orders", "g1");
 
-  private final List<List<Commit>> proposed = new ArrayList<>();
+  private final List<List<SetOffsets.Commit>> proposed = new ArrayList<>();
   private final Queue<CompletableFuture<Void>> open = new ArrayDeque<>();
   private final List<Runnable> timers = new ArrayList<>();
   private final Commits commits =
@@ -90,7 +91,7 @@ class CommitsTest {
     return commits.add(PART, commit(queue, offset), delayMillis);
   }
 
-  private static Commit commit(int queue, long offset) {
-    return new Commit(queue, offset, 0);
+  private static SetOffsets.Commit commit(int queue, long offset) {
+    return TestCommands.commit(queue, offset, 0);
   }
 }

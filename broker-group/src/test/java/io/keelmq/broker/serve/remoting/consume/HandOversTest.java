@@ -8,10 +8,10 @@ import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.StateRecords.Failure;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.testing.RemotingTestClient;
@@ -256,7 +256,7 @@ class HandOversTest {
     send("t", "canary");
     consume();
     cluster.group.passTime(1_000);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
     consume();
 
     assertEquals(sent("canary"), canary.got());

@@ -13,7 +13,7 @@ import io.keelmq.broker.serve.remoting.members.RemotingMembers;
 import io.keelmq.broker.serve.rpc.ClientLimits;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.simulation.cluster.RemotingSocket;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.HostPort;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Handlers;
@@ -100,7 +100,7 @@ class IdleConsumersTest {
 
   @Test
   void anUnchangedCommitRepairsALostOffset() {
-    cluster.group.apply(new Command.DeleteConsumerGroup("g"));
+    cluster.group.apply(TestCommands.deleteConsumerGroup("g"));
 
     commit();
 
@@ -313,7 +313,8 @@ class IdleConsumersTest {
   void anOldCppConsumerObeysAForwardReset(boolean reconnects) throws Exception {
     var consumer = new OldCpp(3);
     consumer.finish(consumer.receive(1));
-    cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 2))));
+    cluster.group.apply(
+        TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, 2))));
     if (reconnects) {
       anotherMemberPulls();
       connect(true);
@@ -598,7 +599,7 @@ class IdleConsumersTest {
   }
 
   private void connectToNewTopicWithTwoMessages() throws Exception {
-    cluster.group.apply(new Command.DeleteTopic("t"));
+    cluster.group.apply(TestCommands.deleteTopic("t"));
     cluster.createTopic("t", QUEUES);
     send(0);
     send(0);
@@ -617,12 +618,14 @@ class IdleConsumersTest {
   private void skipTwoMessages() throws Exception {
     send(0);
     send(0);
-    cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 2))));
+    cluster.group.apply(
+        TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, 2))));
     connect(false);
   }
 
   private void resetToStart() {
-    cluster.group.apply(new Command.SeekOffsets("g", "t", List.of(new Command.QueueOffset(0, 0))));
+    cluster.group.apply(
+        TestCommands.seekOffsets("g", "t", List.of(TestCommands.queueOffset(0, 0))));
   }
 
   /** The queue then awaits a pull. Returns the fields of the lite consumer's requests. */
@@ -643,7 +646,7 @@ class IdleConsumersTest {
   }
 
   private void anotherMemberPulls() {
-    cluster.group.apply(new Command.NotePull("g", "t", 0, 0, 1));
+    cluster.group.apply(TestCommands.notePull("g", "t", 0, 0, 1));
   }
 
   /** Also checks that the group stays at offset 0. */

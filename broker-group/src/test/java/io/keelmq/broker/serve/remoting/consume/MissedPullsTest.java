@@ -7,9 +7,10 @@ import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.testing.LiteScript;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
@@ -93,7 +94,7 @@ class MissedPullsTest {
     cluster.group.passTime(40_000);
     sendToNames("alive");
     cluster.group.passTime(40_000);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
     cluster.advance(Duration.ofMillis(100));
 
     var bodies = new StringBuilder();
@@ -141,13 +142,13 @@ class MissedPullsTest {
   }
 
   private void commit() {
-    var commit = new Command.Commit(0, nextOffset, Command.Commit.ANY_EPOCH);
-    cluster.group.apply(new Command.SetOffsets("g", topic, List.of(commit)));
+    var commit = TestCommands.commit(0, nextOffset, Commands.ANY_EPOCH);
+    cluster.group.apply(TestCommands.setOffsets("g", topic, List.of(commit)));
   }
 
   private void trim(long toOffset) {
-    var trim = new Command.Trim(topicId(), 0, toOffset, new Command.ByDisk(0));
-    cluster.group.apply(new Command.TrimQueues(List.of(trim)));
+    var trim = TestCommands.trim(topicId(), 0, toOffset, TestCommands.byDisk(0));
+    cluster.group.apply(TestCommands.trimQueues(List.of(trim)));
     cluster.advance(Duration.ofMillis(100));
   }
 
@@ -155,7 +156,7 @@ class MissedPullsTest {
   private Map<Missed.Cause, Long> missed() {
     for (int round = 0; round < 3; round++) {
       cluster.group.passTime(60_000);
-      cluster.group.apply(new Command.AdvanceTime());
+      cluster.group.apply(TestCommands.advanceTime());
     }
     StateView state = cluster.group.state();
     return state.missed(state.consumerGroup("g").orElseThrow().id(), topicId()).counts();

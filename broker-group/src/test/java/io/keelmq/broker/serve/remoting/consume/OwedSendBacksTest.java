@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.serve.remoting.message.MessageAddress;
-import io.keelmq.broker.state.model.Command;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ class OwedSendBacksTest {
   private final OwedSendBacks owed =
       new OwedSendBacks(
           (group, topic, commits) -> {
-            commits.forEach(commit -> committed.put(commit.queue(), commit.offset()));
+            commits.forEach(commit -> committed.put(commit.getQueue(), commit.getOffset()));
             return CompletableFuture.completedFuture(null);
           });
 
@@ -94,6 +94,6 @@ class OwedSendBacksTest {
   }
 
   private void commit(int queue, long offset) {
-    var unused = owed.commit("g", "t", List.of(new Command.Commit(queue, offset, 0)));
+    var unused = owed.commit("g", "t", List.of(TestCommands.commit(queue, offset, 0)));
   }
 }

@@ -11,8 +11,8 @@ import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.simulation.world.Network;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.HostPort;
 import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.server.Settings;
@@ -47,7 +47,7 @@ class RosterLeaderTest {
   @BeforeEach
   void reachTheLimit() {
     groups.createConsumerGroup("old", false);
-    groups.first.apply(new Command.SetLimits("consumer-groups", 1));
+    groups.first.apply(TestCommands.setLimits("consumer-groups", 1));
     leader.leadershipChanged();
     cluster.advance(NewLeaderWait.LONGEST);
   }
@@ -59,7 +59,7 @@ class RosterLeaderTest {
 
   @Test
   void aGroupThatOnlyAnotherBrokerGroupHasIsNotNew() {
-    groups.second.apply(new Command.CreateConsumerGroup("far", ConsumptionKind.OFFSET));
+    groups.second.apply(TestCommands.createConsumerGroup("far", ConsumptionKind.OFFSET));
     var offsets = new OffsetCalls(cluster.server(0).groups());
 
     assertInstanceOf(Answer.Final.class, cluster.await(list("far")));

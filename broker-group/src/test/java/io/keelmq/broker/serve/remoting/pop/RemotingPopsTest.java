@@ -11,9 +11,9 @@ import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.remoting.ConsumeModes;
 import io.keelmq.broker.serve.remoting.message.ReadMessage;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
@@ -74,15 +74,15 @@ class RemotingPopsTest {
   void theModeOutlastsOtherSettingsButNotTheKind() {
     setToPop();
     brokers.group.apply(
-        new Command.AlterConsumerGroup(
+        TestCommands.alterConsumerGroup(
             "g", OptionalLong.empty(), OptionalInt.of(3), Optional.empty()));
-    brokers.group.apply(new Command.PauseConsumerGroup("g", true));
+    brokers.group.apply(TestCommands.pauseConsumerGroup("g", true));
     var member = new Popper(1).joined("a");
     assertTrue(member.assignment("t").contains("POP"));
     assertEquals(List.of(), cluster.refusals(1));
 
     brokers.group.apply(
-        new Command.ConvertConsumerGroup(
+        TestCommands.convertConsumerGroup(
             "g", ConsumerGroupSettings.of(ConsumptionKind.OFFSET), List.of()));
 
     assertTrue(member.assignment("t").contains("PULL"));
@@ -92,10 +92,10 @@ class RemotingPopsTest {
   @Test
   void aGroupThatHasGivenUpItsTopicStillPops() {
     var member = new Popper(1).joined("a");
-    brokers.group.apply(new Command.SubscribeGroup("g", "t"));
+    brokers.group.apply(TestCommands.subscribeGroup("g", "t"));
     assertTrue(member.assignment("t").contains("POP"));
 
-    brokers.group.apply(new Command.EndSubscription("g", "t"));
+    brokers.group.apply(TestCommands.endSubscription("g", "t"));
 
     assertTrue(member.assignment("t").contains("POP"));
   }
@@ -118,7 +118,7 @@ class RemotingPopsTest {
   void aPopFromTheLatestMessageKeepsTheBacklogOfItsGroup() {
     send("a");
     pass(3_600_000);
-    brokers.group.apply(new Command.SubscribeGroup("g", "t"));
+    brokers.group.apply(TestCommands.subscribeGroup("g", "t"));
 
     assertEquals(List.of("a 0"), shown(new Popper(1).pop("initMode", "1")));
   }
@@ -127,9 +127,9 @@ class RemotingPopsTest {
   void anImportedGroupPopsFromItsOffsetsAndGetsItsRetries() {
     send("failed", "done", "open");
     brokers.group.apply(
-        new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(0, 2))));
+        TestCommands.importOffsets("g", "t", List.of(TestCommands.queueOffset(0, 2))));
     brokers.group.apply(
-        new Command.ImportRetries("g", "t", 0, List.of(new Command.ImportedRetry(0, 2, 0, 0))));
+        TestCommands.importRetries("g", "t", 0, List.of(TestCommands.importedRetry(0, 2, 0, 0))));
     pass(3_600_000);
     var member = new Popper(1).joined("a");
     assertTrue(member.assignment("t").contains("PULL"));
@@ -195,7 +195,7 @@ class RemotingPopsTest {
   @CsvSource({"17, -1, 15", "20, -1, 15", "5, 2, 1", "3, 1, 0", "3, 100, 2"})
   void theClientNeverReachesItsLimitBeforeTheDeadLetter(int attempts, int limit, int highest) {
     brokers.group.apply(
-        new Command.AlterConsumerGroup(
+        TestCommands.alterConsumerGroup(
             "g", OptionalLong.empty(), OptionalInt.of(attempts), Optional.empty()));
     send("poison");
     var member = new Popper(1);
@@ -222,9 +222,9 @@ class RemotingPopsTest {
   void anImportedGroupPopsItsRetriesAndWhatFollowsItsOffset() {
     send("a", "b", "c");
     brokers.group.apply(
-        new Command.ImportOffsets("g", "t", List.of(new Command.QueueOffset(0, 2))));
+        TestCommands.importOffsets("g", "t", List.of(TestCommands.queueOffset(0, 2))));
     brokers.group.apply(
-        new Command.ImportRetries("g", "t", 0, List.of(new Command.ImportedRetry(0, 3, 0, 0))));
+        TestCommands.importRetries("g", "t", 0, List.of(TestCommands.importedRetry(0, 3, 0, 0))));
 
     setToPop();
     var member = new Popper(1);
@@ -416,7 +416,7 @@ class RemotingPopsTest {
   void refusesAPopWithTheReason(String field, String value, int code, String reason) {
     createGroup("fifo", true, 17);
     brokers.group.apply(
-        new Command.CommitOffsets("pulling", "t", 0, List.of(new Command.QueueOffset(0, 0))));
+        TestCommands.commitOffsets("pulling", "t", 0, List.of(TestCommands.queueOffset(0, 0))));
 
     Received answer = new Popper(1).ask(field, value);
 
@@ -459,7 +459,7 @@ class RemotingPopsTest {
 
   private void createGroup(String name, boolean fifo, int attempts) {
     brokers.group.apply(
-        new Command.CreateConsumerGroup(
+        TestCommands.createConsumerGroup(
             name, new ConsumerGroupSettings(ConsumptionKind.LEASE, fifo, attempts, false)));
   }
 
@@ -483,7 +483,7 @@ class RemotingPopsTest {
 
   private void pass(long logMillis) {
     brokers.group.passTime(logMillis);
-    brokers.group.apply(new Command.AdvanceTime());
+    brokers.group.apply(TestCommands.advanceTime());
   }
 
   /** Those of a pop, with other values for some names. */

@@ -12,11 +12,11 @@ import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.read.RunRecords;
 import io.keelmq.broker.serve.remoting.message.ReadMessage;
 import io.keelmq.broker.serve.rpc.StoredRecord;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
 import io.keelmq.rocketmq.v2.ReceiveMessageResponse;
 import io.keelmq.testing.RemotingTestClient;
@@ -68,7 +68,7 @@ class CompressedSendsTest {
   void connect(TestInfo test) {
     topic = test.getTestMethod().orElseThrow().getName();
     CLUSTER.group.apply(
-        new Command.CreateTopic(topic, TopicType.MIXED, 1, 0, 0, false, Deduplication.ON));
+        TestCommands.createTopic(topic, TopicType.MIXED, 1, 0, 0, false, Deduplication.ON));
     client = CLUSTER.connect(1);
   }
 
@@ -106,8 +106,8 @@ class CompressedSendsTest {
           SEND, fields(i == 2 ? PLAIN : ZLIB, ""), i == 2 ? body.toByteArray() : zlib(body));
     }
     CLUSTER.brokers.runUntil(() -> runs(CLUSTER).stream().mapToInt(StoredRun::count).sum() == 6);
-    CLUSTER.group.apply(new Command.SendBack("g", topic, 0, 4, 1, OptionalLong.of(1_000)));
-    CLUSTER.group.apply(new Command.SendBack("g", topic, 0, 3, 1, OptionalLong.empty()));
+    CLUSTER.group.apply(TestCommands.sendBack("g", topic, 0, 4, 1, OptionalLong.of(1_000)));
+    CLUSTER.group.apply(TestCommands.sendBack("g", topic, 0, 3, 1, OptionalLong.empty()));
     passTime(1_000);
 
     assertTrue(runs(CLUSTER).size() < 4 && storedBytes() < 1_000, runs(CLUSTER)::toString);
@@ -321,7 +321,7 @@ class CompressedSendsTest {
 
   private static void passTime(long millis) {
     CLUSTER.group.passTime(millis);
-    CLUSTER.group.apply(new Command.AdvanceTime());
+    CLUSTER.group.apply(TestCommands.advanceTime());
   }
 
   private static byte[] zlib(ByteString plain) throws IOException {

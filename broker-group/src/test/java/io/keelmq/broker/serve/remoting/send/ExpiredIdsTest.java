@@ -3,10 +3,10 @@ package io.keelmq.broker.serve.remoting.send;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
 import java.io.IOException;
@@ -40,7 +40,7 @@ class ExpiredIdsTest {
 
   private void start() throws IOException {
     cluster = new SendCluster(LevelRange.SERVED, "on");
-    cluster.group.apply(new Command.CreateTopic("t", TopicType.MIXED, 1, 0));
+    cluster.group.apply(TestCommands.createTopic("t", TopicType.MIXED, 1, 0));
     client = cluster.connect(1);
   }
 
@@ -56,7 +56,7 @@ class ExpiredIdsTest {
 
   private int delivered() throws IOException {
     cluster.group.passTime(2_000);
-    cluster.group.apply(new Command.AdvanceTime());
+    cluster.group.apply(TestCommands.advanceTime());
     return cluster.stored("t", 0).size();
   }
 }

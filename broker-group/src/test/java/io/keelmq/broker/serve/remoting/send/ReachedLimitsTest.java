@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.MessageType;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
@@ -40,9 +40,9 @@ class ReachedLimitsTest {
   @BeforeEach
   void fill() {
     for (String topic : List.of("a", "b", "c")) {
-      cluster.group.apply(new Command.CreateTopic(topic, TopicType.MIXED, 1, 0));
+      cluster.group.apply(TestCommands.createTopic(topic, TopicType.MIXED, 1, 0));
     }
-    cluster.group.apply(new Command.CreateConsumerGroup("old", ConsumptionKind.OFFSET));
+    cluster.group.apply(TestCommands.createConsumerGroup("old", ConsumptionKind.OFFSET));
     limit("topics", 3);
     limit("consumer-groups", 1);
     limit("pending-per-topic", 1);
@@ -122,7 +122,7 @@ class ReachedLimitsTest {
   }
 
   private void limit(String name, long value) {
-    cluster.group.apply(new Command.SetLimits(name, value));
+    cluster.group.apply(TestCommands.setLimits(name, value));
   }
 
   private Received send(String topic, String delayLevel) {

@@ -12,7 +12,6 @@ import io.keelmq.broker.serve.remoting.message.MessageProperties;
 import io.keelmq.broker.serve.remoting.message.ReadMessage;
 import io.keelmq.broker.serve.rpc.CheckOptions;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Limits;
@@ -20,6 +19,7 @@ import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.Spreads;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.MessageLimits;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Encoding;
@@ -73,7 +73,7 @@ class RemotingSendsTest {
   @BeforeEach
   void connect(TestInfo test) {
     topic = test.getTestMethod().orElseThrow().getName();
-    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.MIXED, 2, 0));
+    CLUSTER.group.apply(TestCommands.createTopic(topic, TopicType.MIXED, 2, 0));
     atLeader = CLUSTER.connect(0);
     atFollower = CLUSTER.connect(1);
   }
@@ -83,7 +83,7 @@ class RemotingSendsTest {
     CLUSTER.group.overloadPercent(0);
     CLUSTER.group.pauseApply(false);
     CLUSTER.disconnectAll();
-    CLUSTER.group.apply(new Command.SetLimits("pending-per-topic", 1_000));
+    CLUSTER.group.apply(TestCommands.setLimits("pending-per-topic", 1_000));
     setChecksOfLeader();
   }
 
@@ -168,7 +168,7 @@ class RemotingSendsTest {
   @ValueSource(ints = {1, 2})
   void joinedSendsAreNotSplitAfterAnUnclearAttempt(int queues) throws IOException {
     topic += queues;
-    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.MIXED, queues, 0));
+    CLUSTER.group.apply(TestCommands.createTopic(topic, TopicType.MIXED, queues, 0));
     RemotingTestClient client = CLUSTER.connect(1);
     // The stream to the leader ends. A single call reports an overload as a refusal.
     CLUSTER.brokers.advance(Duration.ofSeconds(2));
@@ -213,7 +213,7 @@ class RemotingSendsTest {
   @ValueSource(ints = {0, 1})
   void readyFramesForSeveralQueuesAreOneCommandThatSurvivesAnElection(int node) throws IOException {
     topic += node;
-    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.MIXED, 4, 0));
+    CLUSTER.group.apply(TestCommands.createTopic(topic, TopicType.MIXED, 4, 0));
     RemotingTestClient client = CLUSTER.connect(node);
     CLUSTER.group.pauseApply(true);
 
@@ -267,7 +267,7 @@ class RemotingSendsTest {
   void aRefusedSendDoesNotFailAnotherConnectionInItsBatch(int node) throws IOException {
     topic += node;
     createTopics(topic);
-    CLUSTER.group.apply(new Command.SetLimits("pending-per-topic", 1));
+    CLUSTER.group.apply(TestCommands.setLimits("pending-per-topic", 1));
     RemotingTestClient guilty = CLUSTER.connect(node);
     RemotingTestClient innocent = CLUSTER.connect(node);
     place(guilty.call(SEND, fields("DELAY=19"), "fills the topic"));
@@ -306,9 +306,9 @@ class RemotingSendsTest {
     passTime(Limits.PRODUCER_IDLE_MILLIS + 120_000);
     // Each new producer removes one that is idle.
     for (int i = 0; i < 32; i++) {
-      var run = new Command.Run(topic, 1, 1, 0, 1, List.of());
+      var run = TestCommands.run(topic, 1, 1, 0, 1, List.of());
       CLUSTER.group.apply(
-          new Command.SendMessages(new Command.ProducerSequence("p" + i, 0, 1), List.of(run)),
+          TestCommands.sendMessages(TestCommands.producerSequence("p" + i, 0, 1), List.of(run)),
           ByteBuffer.allocate(1));
     }
 
@@ -340,7 +340,7 @@ class RemotingSendsTest {
 
   @Test
   void aRefusedSendDoesNotFailThoseThatShareItsCall() {
-    CLUSTER.group.apply(new Command.SetLimits("pending-per-topic", 1));
+    CLUSTER.group.apply(TestCommands.setLimits("pending-per-topic", 1));
     place(atFollower.call(SEND, fields("DELAY=19"), "fills the topic"));
     CLUSTER.group.pauseApply(true);
     List<Integer> before = burst(0, 2);
@@ -407,12 +407,12 @@ class RemotingSendsTest {
     // The broker does not know the topic yet, so it owes the send-back.
     atLeader.send(36, asOldCpp, new byte[0]);
     CLUSTER.brokers.runUntil(() -> refusals(ClientRefusal.Cause.NOT_SERVED) == 1);
-    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.MIXED, 1, 0));
+    CLUSTER.group.apply(TestCommands.createTopic(topic, TopicType.MIXED, 1, 0));
     RemotingTestClient consumer = CLUSTER.connect(0);
     place(consumer.call(SEND, fields(""), "failed"));
     long topicId = CLUSTER.group.state().topic(topic).orElseThrow().id();
     CLUSTER.group.apply(
-        new Command.TrimQueues(List.of(new Command.Trim(topicId, 0, 1, new Command.ByPurge()))));
+        TestCommands.trimQueues(List.of(TestCommands.trim(topicId, 0, 1, TestCommands.byPurge()))));
 
     consumer.call(
         15, Map.of("consumerGroup", topic, "topic", topic, "queueId", "0", "commitOffset", "1"));
@@ -607,7 +607,7 @@ class RemotingSendsTest {
   @EnumSource(names = {"NORMAL", "FIFO", "DELAY", "TRANSACTION", "PRIORITY"})
   void aTopicOfAnyTypeTakesDelayedAndHalfMessages(TopicType type) throws IOException {
     topic += type;
-    CLUSTER.group.apply(new Command.CreateTopic(topic, type, 1, 0));
+    CLUSTER.group.apply(TestCommands.createTopic(topic, type, 1, 0));
 
     place(atFollower.call(SEND, fields("DELAY=3"), "delayed"));
     end(atFollower.call(SEND, fields("TRAN_MSG=true"), "half"), 8);
@@ -619,7 +619,7 @@ class RemotingSendsTest {
   @Test
   void aLiteTopicRefusesWhatNoSubscriberWouldGet() throws IOException {
     topic += "Parent";
-    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.LITE, 1, 0));
+    CLUSTER.group.apply(TestCommands.createTopic(topic, TopicType.LITE, 1, 0));
 
     for (String properties :
         List.of(
@@ -640,7 +640,7 @@ class RemotingSendsTest {
   @Test
   void aLiteTopicRefusesADelayedMessageWithoutTheAdviceToMix() {
     topic += "-lite";
-    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.LITE, 1, 0));
+    CLUSTER.group.apply(TestCommands.createTopic(topic, TopicType.LITE, 1, 0));
 
     String remark = atFollower.call(SEND, fields("DELAY=3"), "m").remark();
 
@@ -764,7 +764,7 @@ class RemotingSendsTest {
     String heartbeat =
         "{\"clientID\":\"c\",\"producerDataSet\":[{\"groupName\":\"" + topic + "\"}]}";
     RemotingTestClient sender = CLUSTER.connect(2);
-    CLUSTER.group.apply(new Command.CreateTopic("a%" + topic, TopicType.MIXED, 1, 0));
+    CLUSTER.group.apply(TestCommands.createTopic("a%" + topic, TopicType.MIXED, 1, 0));
     atLeader.call(34, Map.of("ns", "b"), heartbeat);
     atFollower.call(34, Map.of("ns", "a"), heartbeat);
     place(sender.call(SEND, fields("TRAN_MSG=true", "ns", "a"), "half"));
@@ -825,7 +825,7 @@ class RemotingSendsTest {
   @Test
   void takesTheQueueFromTheIdIfTheBrokerChooses() {
     topic += "-chosen";
-    CLUSTER.group.apply(new Command.CreateTopic(topic, TopicType.MIXED, 2, 0, 0, true));
+    CLUSTER.group.apply(TestCommands.createTopic(topic, TopicType.MIXED, 2, 0, 0, true));
 
     // CRC-32 is odd for "A" and even for "D".
     assertEquals("1@0", place(atLeader.call(SEND, fields("UNIQ_KEY=A", "queueId", "0"), "a")));
@@ -855,12 +855,12 @@ class RemotingSendsTest {
   private void deduplicate() {
     topic += "-once";
     CLUSTER.group.apply(
-        new Command.CreateTopic(topic, TopicType.MIXED, 2, 0, 0, false, Deduplication.ON));
+        TestCommands.createTopic(topic, TopicType.MIXED, 2, 0, 0, false, Deduplication.ON));
   }
 
   private static void createTopics(String... names) {
     for (String name : names) {
-      CLUSTER.group.apply(new Command.CreateTopic(name, TopicType.MIXED, 1, 0));
+      CLUSTER.group.apply(TestCommands.createTopic(name, TopicType.MIXED, 1, 0));
     }
   }
 
@@ -975,7 +975,7 @@ class RemotingSendsTest {
 
   private static void passTime(long millis) {
     CLUSTER.group.passTime(millis);
-    CLUSTER.group.apply(new Command.AdvanceTime());
+    CLUSTER.group.apply(TestCommands.advanceTime());
   }
 
   private static void setChecksOfLeader(String... settings) {

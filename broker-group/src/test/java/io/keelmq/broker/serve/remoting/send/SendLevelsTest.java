@@ -3,10 +3,10 @@ package io.keelmq.broker.serve.remoting.send;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.Command;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.TopicType;
+import io.keelmq.broker.state.testing.TestCommands;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
@@ -25,7 +25,7 @@ class SendLevelsTest {
 
   @Test
   void sendsHaveIdsUntilTheLevelRises() {
-    cluster.group.apply(new Command.CreateTopic("t", TopicType.MIXED, 1, 0));
+    cluster.group.apply(TestCommands.createTopic("t", TopicType.MIXED, 1, 0));
     var client = cluster.connect(1);
     Map<String, String> fields = Map.of("topic", "t", "queueId", "0");
 
