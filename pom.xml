@@ -39,8 +39,6 @@
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
 
     <jraft.version>1.4.1</jraft.version>
-    <bolt.version>1.6.12</bolt.version>
-    <raft-netty.version>4.1.140.Final</raft-netty.version>
     <protobuf.version>4.36.2</protobuf.version>
     <!--
       An application chooses its own protobuf, and generated code needs a runtime that is at least as new as its protoc.
@@ -109,10 +107,6 @@
         <type>pom</type><scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${raft-netty.version}</version>
-        <type>pom</type><scope>import</scope>
-      </dependency>
-      <dependency>
         <groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version>
         <type>pom</type><scope>import</scope>
       </dependency>
@@ -124,25 +118,10 @@
         <groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId><version>${jraft.version}</version>
         <exclusions>
           <!-- KeelMQ does not run them. Applications get the published parent of jraft-core, which would bring them. -->
+          <exclusion><groupId>com.alipay.sofa</groupId><artifactId>bolt</artifactId></exclusion>
           <exclusion><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId></exclusion>
           <exclusion><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></exclusion>
           <exclusion><groupId>org.openjdk.jmh</groupId><artifactId>*</artifactId></exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>com.alipay.sofa</groupId><artifactId>bolt</artifactId><version>${bolt.version}</version>
-        <exclusions>
-          <!-- Remote code execution by deserialization (GHSA-c459-2m73-67hj); Bolt runs without it. -->
-          <exclusion><groupId>com.alipay.sofa</groupId><artifactId>hessian</artifactId></exclusion>
-          <exclusion><groupId>com.caucho</groupId><artifactId>hessian</artifactId></exclusion>
-          <exclusion><groupId>io.netty</groupId><artifactId>netty-all</artifactId></exclusion>
-        </exclusions>
-      </dependency>
-      <dependency>
-        <groupId>com.alipay.sofa.common</groupId><artifactId>sofa-common-tools</artifactId><version>2.1.1</version>
-        <exclusions>
-          <!-- guava 27 (CVE-2023-2976), and a tracer whose snapshot parent cannot be resolved. -->
-          <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
         </exclusions>
       </dependency>
       <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
@@ -207,8 +186,6 @@
             <groups>${test.tags}</groups>
             <systemPropertyVariables>
               <org.slf4j.simpleLogger.defaultLogLevel>warn</org.slf4j.simpleLogger.defaultLogLevel>
-              <!-- Bolt prints a stack trace for each attempt to reach a peer that is down. -->
-              <org.slf4j.simpleLogger.log.com.alipay.sofa.common.log>off</org.slf4j.simpleLogger.log.com.alipay.sofa.common.log>
               <!-- An ops port in a test's JVM must not take a stall of the machine for a slow client. -->
               <sun.net.httpserver.maxReqTime>60</sun.net.httpserver.maxReqTime>
               <sun.net.httpserver.maxRspTime>60</sun.net.httpserver.maxRspTime>

@@ -38,13 +38,6 @@
     <dependency>
       <groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId>
     </dependency>
-    <dependency><groupId>com.alipay.sofa</groupId><artifactId>bolt</artifactId></dependency>
-    <dependency><groupId>com.alipay.sofa.common</groupId><artifactId>sofa-common-tools</artifactId></dependency>
-    <!-- All that Bolt needs of netty; netty-all would bring every codec with its history of CVEs. -->
-    <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId></dependency>
-    <dependency><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId></dependency>
-    <!-- TLS for Raft. The copy inside grpc-netty-shaded works only with the netty in that jar. -->
-    <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId></dependency>
     <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId></dependency>
     <!-- Remoting producers compress bodies with them. -->
     <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId></dependency>

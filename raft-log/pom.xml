@@ -21,11 +21,6 @@
     <dependency>
       <groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId>
     </dependency>
-    <dependency><groupId>com.alipay.sofa</groupId><artifactId>bolt</artifactId></dependency>
-    <dependency><groupId>com.alipay.sofa.common</groupId><artifactId>sofa-common-tools</artifactId></dependency>
-    <!-- All that Bolt needs of netty; netty-all would bring every codec with its history of CVEs. -->
-    <dependency><groupId>io.netty</groupId><artifactId>netty-handler</artifactId></dependency>
-    <dependency><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>

@@ -260,7 +260,7 @@ class ArchitectureTest {
           io.grpc.               client.consume client.publish client.read client.route common
           io.grpc.               edge.connections edge.guard edge.memory nameserver
           io.grpc.               remoting.transport rocketmq server server.tls tls
-          io.grpc.               broker.serve.remoting.pop
+          io.grpc.               broker.replica.jraft broker.serve.remoting.pop
           com.google.protobuf.   access broker.operate.console broker.operate.inspect
           com.google.protobuf.   broker.operate.remoting broker.operate.rocketmq
           com.google.protobuf.   broker.replica.datadir broker.replica.jraft broker.replica.snapshot
@@ -280,7 +280,7 @@ class ArchitectureTest {
           picocli.               client.cli client.cli.access client.cli.base client.cli.bench
           picocli.               client.cli.cluster client.cli.messages client.cli.topics
           io.opentelemetry.      client.otel
-          io.netty.              broker.replica.jraft
+          io.netty.
           sun.
           """);
 

@@ -8,11 +8,22 @@ import java.util.Arrays;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Dependencies of JRaft and Bolt that are excluded, because they are vulnerable or not needed. */
+/** Dependencies of JRaft that are excluded, because they are vulnerable or not needed. */
 class ClassPathTest {
 
   @ParameterizedTest
-  @ValueSource(strings = {"hessian", "netty-all", "guava", "asm", "jna", "jsr305", "jmh"})
+  @ValueSource(
+      strings = {
+        "bolt",
+        "sofa-common-tools",
+        "hessian",
+        "netty",
+        "guava",
+        "asm",
+        "jna",
+        "jsr305",
+        "jmh"
+      })
   void excludesTheJar(String artifact) {
     boolean there =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
@@ -25,6 +36,7 @@ class ClassPathTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "com.alipay.remoting.rpc.RpcClient",
         "com.caucho.hessian.io.SerializerFactory",
         "com.alipay.hessian.NameBlackListFilter",
         "com.google.common.collect.ImmutableList",

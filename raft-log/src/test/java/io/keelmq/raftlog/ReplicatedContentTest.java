@@ -5,7 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Node;
-import com.alipay.sofa.jraft.RaftGroupService;
+import com.alipay.sofa.jraft.NodeManager;
+import com.alipay.sofa.jraft.RaftServiceFactory;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.core.DefaultJRaftServiceFactory;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
@@ -50,9 +51,8 @@ class ReplicatedContentTest {
     try (var log = open("one", 1);
         var otherLog = open("other", 2)) {
       long end;
-      var services = List.of(start(log, one, members), start(otherLog, other, members));
+      var nodes = List.of(start(log, one, members), start(otherLog, other, members));
       try {
-        var nodes = services.stream().map(RaftGroupService::getRaftNode).toList();
         proposeUntil(nodes, log, otherLog, 20);
         addLearner(nodes, freePeer());
         proposeUntil(nodes, log, otherLog, 40);
@@ -60,9 +60,9 @@ class ReplicatedContentTest {
         proposeUntil(nodes, log, otherLog, 60);
         end = Progress.until(() -> commonEnd(log, otherLog), OptionalLong::isPresent).orElseThrow();
       } finally {
-        for (RaftGroupService service : services) {
-          service.shutdown();
-          service.join();
+        for (Node node : nodes) {
+          node.shutdown();
+          node.join();
         }
       }
 
@@ -81,7 +81,7 @@ class ReplicatedContentTest {
     return SegmentedLog.open(options, new RealDisk());
   }
 
-  private RaftGroupService start(SegmentedLog log, PeerId self, Configuration members) {
+  private Node start(SegmentedLog log, PeerId self, Configuration members) {
     var options = new NodeOptions();
     options.setServiceFactory(
         new DefaultJRaftServiceFactory() {
@@ -96,9 +96,8 @@ class ReplicatedContentTest {
     options.setInitialConf(members);
     options.setElectionTimeoutMs(1_000);
     options.setSnapshotIntervalSecs(0);
-    var service = new RaftGroupService("raft-log-content", self, options);
-    service.start();
-    return service;
+    NodeManager.getInstance().addAddress(self.getEndpoint());
+    return RaftServiceFactory.createAndInitRaftNode("raft-log-content", self, options);
   }
 
   /** Proposes entries at the current leader until both logs reach {@code least}. */

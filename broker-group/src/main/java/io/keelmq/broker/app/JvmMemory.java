@@ -2,6 +2,7 @@ package io.keelmq.broker.app;
 
 import com.sun.management.GarbageCollectionNotificationInfo;
 import com.sun.management.HotSpotDiagnosticMXBean;
+import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryWatch;
 import io.keelmq.common.ConfigurationException;
@@ -121,35 +122,26 @@ final class JvmMemory implements MemoryWatch.Jvm {
     return bytes;
   }
 
-  /** The JDK and both copies of Netty each have this limit for themselves. */
+  /** The JDK and Netty each have this limit for themselves. */
   @Override
   public long direct() {
     return fullestPool();
   }
 
   private static long fullestPool() {
-    return Math.max(DIRECT.getMemoryUsed(), Math.max(nettyOfRaft(), nettyOfGrpc()));
+    return Math.max(DIRECT.getMemoryUsed(), netty());
   }
 
   /** Bytes of direct buffers by the library that allocates them. */
   static Map<String, Long> directPools() {
-    return Map.of("jdk", DIRECT.getMemoryUsed(), "raft", nettyOfRaft(), "grpc", nettyOfGrpc());
-  }
-
-  private static long nettyOfRaft() {
-    return counted(io.netty.util.internal.PlatformDependent.usedDirectMemory());
-  }
-
-  private static long nettyOfGrpc() {
-    return counted(
-        io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent.usedDirectMemory());
+    return Map.of("jdk", DIRECT.getMemoryUsed(), "grpc", netty());
   }
 
   /**
    * Netty counts only what it allocates without the JDK, which depends on the version of the JVM.
    */
-  private static long counted(long bytes) {
-    return Math.max(0, bytes);
+  private static long netty() {
+    return Math.max(0, PlatformDependent.usedDirectMemory());
   }
 
   @Override

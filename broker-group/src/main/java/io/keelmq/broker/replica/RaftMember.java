@@ -181,6 +181,7 @@ final class RaftMember {
             options.scheduler());
     parts.peers().groupHasLevel(parts.view().features().level());
     this.server = RaftServer.join(options.raftListen(), options.certificates(), requests);
+    connections.useLoopsOf(server);
     boolean started = false;
     try {
       start(options, configured(raft, options));
@@ -536,6 +537,7 @@ final class RaftMember {
     } finally {
       commands.proposer.abandon();
       readPoints.stop();
+      connections.close();
       server.leave(requests);
       snapshots.thread.shutdown();
     }

@@ -4,17 +4,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.alipay.remoting.Connection;
-import com.alipay.remoting.exception.RemotingException;
-import com.alipay.remoting.rpc.RpcClient;
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
+import com.google.protobuf.Message;
 import io.keelmq.access.ClusterSecret;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.replica.jraft.RaftProperties;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.testing.RaftTestClient;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -33,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ProvedPeersTest {
 
   private static final int LEVEL = Feature.PROVED_PEERS.level();
-  private static final int WAIT_MILLIS = 60_000;
   private static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final List<byte[]> KEYS = List.of(new byte[] {1});
   private static final ClusterSecret SECRET = new ClusterSecret(KEYS, true);
@@ -42,21 +41,17 @@ class ProvedPeersTest {
   private static final PingRequest PING = PingRequest.newBuilder().setSendTimestamp(0).build();
 
   @TempDir Path folder;
-  private RpcClient stranger;
   private ReplicaCluster cluster;
 
   @BeforeEach
   void start() throws Exception {
     RaftProperties.ensure();
-    stranger = new RpcClient();
-    stranger.startup();
     cluster = new ReplicaCluster(folder, NODES.size());
     NODES.forEach(node -> cluster.set(node, options -> options.withSecret(SECRET)));
   }
 
   @AfterEach
   void stop() {
-    stranger.shutdown();
     cluster.close();
   }
 
@@ -66,17 +61,18 @@ class ProvedPeersTest {
     cluster.set("n3", options -> options.withVersion(OLD));
     cluster.begin();
     raiseTo(cluster, LEVEL - 1);
-    Connection open = connect("n2");
-    assertTrue(isAnswered(open, readIndex(cluster)));
-    assertTrue(cluster.replica("n2").isRaftPortOpen());
+    try (var open = new RaftTestClient(address("n2"))) {
+      assertTrue(open.isAnswered(readIndex(cluster)));
+      assertTrue(cluster.replica("n2").isRaftPortOpen());
 
-    restart("n3", SECRET);
-    raiseTo(cluster, LEVEL);
+      restart("n3", SECRET);
+      raiseTo(cluster, LEVEL);
 
-    cluster.until(() -> !open.isFine());
+      cluster.until(open::hasEnded);
+    }
     for (String node : NODES) {
       cluster.until(() -> !cluster.replica(node).isRaftPortOpen());
-      assertFalse(isAnswered(connect(node), PING));
+      assertFalse(isAnswered(node, PING));
     }
     cluster.createTopic();
     cluster.commonState();
@@ -91,14 +87,14 @@ class ProvedPeersTest {
     cluster.deleteFolder("n2");
     RaftReplica empty = cluster.open("n2");
     cluster.joinUntil(() -> empty.status().started());
-    assertFalse(isAnswered(connect("n2"), PING));
+    assertFalse(isAnswered("n2", PING));
 
     // A crash loses the rows that were not flushed, and no leader is there to apply them again.
     NODES.forEach(cluster::close);
     PathUtils.deleteDirectory(cluster.dataFolder("n3").resolve("store"));
 
     assertEquals(LevelRange.FIRST, cluster.open("n3").state().features().level());
-    assertFalse(isAnswered(connect("n3"), PING));
+    assertFalse(isAnswered("n3", PING));
   }
 
   @Test
@@ -111,10 +107,11 @@ class ProvedPeersTest {
       var file =
           GetFileRequest.newBuilder().setReaderId(1).setFilename("about").setCount(1).setOffset(0);
 
-      Connection open = connect("n1");
-      assertTrue(isAnswered(open, readIndex(behind)));
-      assertFalse(isAnswered(open, readIndex(cluster)));
-      assertFalse(isAnswered(connect("n1"), file.build()));
+      try (var open = new RaftTestClient(address("n1"))) {
+        assertTrue(open.isAnswered(readIndex(behind)));
+        assertFalse(open.isAnswered(readIndex(cluster)));
+      }
+      assertFalse(isAnswered("n1", file.build()));
     }
   }
 
@@ -133,7 +130,7 @@ class ProvedPeersTest {
         restart(node, step);
         cluster.send("after " + node);
         cluster.commonState();
-        assertEquals(!step.isRequired(), isAnswered(connect(node), PING));
+        assertEquals(!step.isRequired(), isAnswered(node, PING));
       }
     }
   }
@@ -156,9 +153,8 @@ class ProvedPeersTest {
         });
   }
 
-  private Connection connect(String node) throws RemotingException {
-    String address = cluster.plan().members().get(NODES.indexOf(node)).raftAddress();
-    return stranger.createStandaloneConnection(address, WAIT_MILLIS);
+  private String address(String node) {
+    return cluster.plan().members().get(NODES.indexOf(node)).raftAddress();
   }
 
   private static ReadIndexRequest readIndex(ReplicaCluster group) {
@@ -169,13 +165,7 @@ class ProvedPeersTest {
         .build();
   }
 
-  private boolean isAnswered(Connection connection, Object request) throws InterruptedException {
-    try {
-      stranger.invokeSync(connection, request, WAIT_MILLIS);
-      return true;
-    } catch (RemotingException e) {
-      cluster.until(() -> !connection.isFine());
-      return false;
-    }
+  private boolean isAnswered(String node, Message request) throws IOException {
+    return RaftTestClient.isAnswered(address(node), request);
   }
 }

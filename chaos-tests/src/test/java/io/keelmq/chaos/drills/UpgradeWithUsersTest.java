@@ -4,10 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.alipay.remoting.Connection;
-import com.alipay.remoting.exception.RemotingException;
-import com.alipay.remoting.rpc.RpcClient;
-import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
 import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
 import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.broker.replica.jraft.RaftProperties;
@@ -28,44 +24,47 @@ import io.keelmq.local.RollingRestart;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.sdk.CachedTool;
 import io.keelmq.testing.Progress;
+import io.keelmq.testing.RaftTestClient;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Goal: a cluster with users and without TLS is upgraded from the newest release while it serves,
- * and then closes its Raft ports. Method: real processes are replaced one at a time. Messages are
- * sent in between, and a Raft client without the secret asks the ports.
+ * Goal: a cluster with users, with or without TLS between its servers, is upgraded from the newest
+ * release while it serves, and then closes its Raft ports. Method: real processes are replaced one
+ * at a time. Messages are sent in between, and a Raft client without the secret asks the ports.
  */
 @Tag("chaos")
 @Tag("system")
 class UpgradeWithUsersTest {
 
   private static final Duration WITHIN = Duration.ofMinutes(3);
-  private static final int WAIT_MILLIS = 60_000;
 
-  private final RpcClient stranger = new RpcClient();
   private long sent;
 
-  @Test
-  void theRaftPortsCloseWhenTheLastBrokerIsUpgraded(@TempDir Path folder) throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theRaftPortsCloseWhenTheLastBrokerIsUpgraded(boolean tls, @TempDir Path folder)
+      throws Exception {
     SecureSetup setup = SecureSetup.in(folder);
-    var users =
-        Map.of("users.file", setup.file("users"), "users.key.file", setup.file("users.key"));
+    Map<String, String> settings = setup.settings();
+    // The servers connect with TLS, and still accept this test's plaintext.
+    settings.putAll(Map.of("tls.members", "use", "tls.clients", "accept"));
+    settings.keySet().removeIf(key -> !tls && key.startsWith("tls."));
     Distribution released = Distribution.at(CachedTool.folder("release"));
     RaftProperties.ensure();
-    ProtobufMsgFactory.load();
-    stranger.startup();
     try (var scratch =
         ScratchCluster.create(
             options ->
                 new ClusterOptions(options.dir(), released, options.ports())
-                    .withBrokerSettings(users))) {
+                    .withBrokerSettings(settings))) {
       LocalCluster cluster = scratch.cluster();
       SecureSetup.start(cluster, 1, WITHIN, setup.plainVariables());
       try (var client =
@@ -77,13 +76,11 @@ class UpgradeWithUsersTest {
         client.admin().createTopic("orders", 1);
         upgrade(cluster, client, producer);
       }
-    } finally {
-      stranger.shutdown();
     }
   }
 
   private void upgrade(LocalCluster cluster, KeelClient client, Producer producer)
-      throws RemotingException, InterruptedException {
+      throws IOException, InterruptedException {
     var restarts =
         new RollingRestart(cluster, new CatchUp(client)::await, RollingRestart.Limits.DEFAULT);
     var thisVersion = new Release(Distribution.find(), cluster.brokerSettings());
@@ -100,16 +97,20 @@ class UpgradeWithUsersTest {
     cluster.install(second, thisVersion);
     cluster.startNode(second);
     cluster.awaitReady(List.of(second), WITHIN);
-    Connection open = connect(first);
-    assertTrue(isAnswered(open));
-    assertTrue(doctorFindsAnOpenPort(client));
+    PingRequest ping = PingRequest.newBuilder().setSendTimestamp(0).build();
+    try (var open = new RaftTestClient(first.raft().toString())) {
+      assertTrue(open.isAnswered(ping));
+      assertTrue(doctorFindsAnOpenPort(client));
 
-    restarts.restart(brokers.get(2), node -> cluster.install(node, thisVersion));
-    ReachedLevels.await(client, WITHIN);
+      restarts.restart(brokers.get(2), node -> cluster.install(node, thisVersion));
+      ReachedLevels.await(client, WITHIN);
 
-    Progress.untilTrue(() -> !open.isFine() && !doctorFindsAnOpenPort(client), () -> open);
+      // An unused connection would be closed in any case.
+      Progress.untilTrue(
+          () -> !open.isAnswered(ping) && !doctorFindsAnOpenPort(client), () -> open);
+    }
     for (Node broker : brokers) {
-      assertFalse(isAnswered(connect(broker)), broker.id());
+      assertFalse(RaftTestClient.isAnswered(broker.raft().toString(), ping), broker.id());
     }
     send(producer);
   }
@@ -128,19 +129,5 @@ class UpgradeWithUsersTest {
   private static boolean doctorFindsAnOpenPort(KeelClient client) {
     return Examination.once(new NetworkProbe(client, InstantSource.system())).findings().stream()
         .anyMatch(finding -> finding.kind() == Finding.Kind.RAFT_PORT_OPEN);
-  }
-
-  private Connection connect(Node broker) throws RemotingException {
-    return stranger.createStandaloneConnection(broker.raft().toString(), WAIT_MILLIS);
-  }
-
-  private boolean isAnswered(Connection connection) throws InterruptedException {
-    try {
-      stranger.invokeSync(
-          connection, PingRequest.newBuilder().setSendTimestamp(0).build(), WAIT_MILLIS);
-      return true;
-    } catch (RemotingException e) {
-      return false;
-    }
   }
 }

@@ -1,7 +1,6 @@
 package io.keelmq.broker.replica.jraft;
 
 import com.alipay.sofa.jraft.error.RaftError;
-import com.alipay.sofa.jraft.rpc.Connection;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
@@ -77,7 +76,8 @@ public final class AppendAnswers {
       raft.handleRequest(caller, uncovered);
     } else {
       requests.increment();
-      raft.handleRequest(new WhileLogIsSound(caller), uncovered);
+      raft.handleRequest(
+          new AmendedCaller(caller, answer -> whileLogIsSound(caller, answer)), uncovered);
     }
   }
 
@@ -101,38 +101,17 @@ public final class AppendAnswers {
                 newest.term()));
   }
 
-  private final class WhileLogIsSound implements RpcContext {
-    private final RpcContext caller;
-
-    WhileLogIsSound(RpcContext caller) {
-      this.caller = caller;
+  private Object whileLogIsSound(RpcContext caller, Object response) {
+    boolean confirms = response instanceof AppendEntriesResponse answer && answer.getSuccess();
+    if (!confirms || !logFailed.getAsBoolean()) {
+      return response;
     }
-
-    @Override
-    public void sendResponse(Object response) {
-      boolean confirms = response instanceof AppendEntriesResponse answer && answer.getSuccess();
-      if (confirms && logFailed.getAsBoolean()) {
-        withheld.increment();
-        LOG.warn("entries are not acknowledged to {}: the log failed", caller.getRemoteAddress());
-        caller.sendResponse(
-            RpcFactoryHelper.responseFactory()
-                .newResponse(
-                    AppendEntriesResponse.getDefaultInstance(),
-                    RaftError.EIO,
-                    "the log of this replica has failed"));
-      } else {
-        caller.sendResponse(response);
-      }
-    }
-
-    @Override
-    public Connection getConnection() {
-      return caller.getConnection();
-    }
-
-    @Override
-    public String getRemoteAddress() {
-      return caller.getRemoteAddress();
-    }
+    withheld.increment();
+    LOG.warn("entries are not acknowledged to {}: the log failed", caller.getRemoteAddress());
+    return RpcFactoryHelper.responseFactory()
+        .newResponse(
+            AppendEntriesResponse.getDefaultInstance(),
+            RaftError.EIO,
+            "the log of this replica has failed");
   }
 }

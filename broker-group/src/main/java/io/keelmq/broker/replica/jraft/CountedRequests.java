@@ -1,7 +1,6 @@
 package io.keelmq.broker.replica.jraft;
 
 import com.alipay.sofa.jraft.error.RaftError;
-import com.alipay.sofa.jraft.rpc.Connection;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
@@ -52,7 +51,7 @@ final class CountedRequests<T extends Message> implements RpcProcessor<T> {
     if (held == 0) {
       raft.handleRequest(caller, request);
     } else if (!full.getAsBoolean() && share.tryAcquire(held)) {
-      raft.handleRequest(new Releasing(caller, held), request);
+      raft.handleRequest(releasing(caller, held), request);
     } else {
       caller.sendResponse(
           RpcFactoryHelper.responseFactory()
@@ -66,32 +65,15 @@ final class CountedRequests<T extends Message> implements RpcProcessor<T> {
     return raft.interest();
   }
 
-  private final class Releasing implements RpcContext {
-    private final RpcContext caller;
-    private final long held;
-    private final AtomicBoolean released = new AtomicBoolean();
-
-    Releasing(RpcContext caller, long held) {
-      this.caller = caller;
-      this.held = held;
-    }
-
-    @Override
-    public void sendResponse(Object response) {
-      if (released.compareAndSet(false, true)) {
-        share.release(held);
-      }
-      caller.sendResponse(response);
-    }
-
-    @Override
-    public Connection getConnection() {
-      return caller.getConnection();
-    }
-
-    @Override
-    public String getRemoteAddress() {
-      return caller.getRemoteAddress();
-    }
+  private RpcContext releasing(RpcContext caller, long held) {
+    var released = new AtomicBoolean();
+    return new AmendedCaller(
+        caller,
+        response -> {
+          if (released.compareAndSet(false, true)) {
+            share.release(held);
+          }
+          return response;
+        });
   }
 }

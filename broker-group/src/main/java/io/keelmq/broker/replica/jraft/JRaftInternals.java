@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica.jraft;
 
-import com.alipay.remoting.TimerHolder;
 import com.alipay.sofa.jraft.FSMCaller;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.ReplicatorGroup;
@@ -20,7 +19,6 @@ import com.alipay.sofa.jraft.storage.impl.LogManagerImpl;
 import com.alipay.sofa.jraft.storage.snapshot.SnapshotExecutorImpl;
 import com.alipay.sofa.jraft.util.SegmentList;
 import com.alipay.sofa.jraft.util.ThreadId;
-import io.netty.util.HashedWheelTimer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -43,8 +41,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Every use of a private member of JRaft and its transport. The version is checked, and all members
- * are found, before the first node starts. Stateless.
+ * Every use of a private member of JRaft. The version is checked, and all members are found, before
+ * the first node starts. Stateless.
  */
 final class JRaftInternals {
 
@@ -70,7 +68,6 @@ final class JRaftInternals {
   private static final Field EARLY_ANSWERS = field(Replicator.class, "pendingResponses");
   private static final Field LOG_LOCK = field(LogManagerImpl.class, "readLock");
   private static final Field LOG_IN_MEMORY = field(LogManagerImpl.class, "logsInMemory");
-  private static final Field TIMER_TICK = field(HashedWheelTimer.class, "tickDuration");
   private static final Method ELECTION_TIMEOUT =
       open(() -> NodeImpl.class.getDeclaredMethod("handleElectionTimeout"));
   private static final Method APPEND =
@@ -213,11 +210,6 @@ final class JRaftInternals {
   /** The time is that of JRaft's monotonic clock. */
   static void setLeaderHeardAt(Node node, long millis) {
     write(LEADER_HEARD_AT, node, millis);
-  }
-
-  /** Call this before Bolt's first request starts its timer. */
-  static void setTimeoutTick(long nanos) {
-    write(TIMER_TICK, TimerHolder.getTimer(), nanos);
   }
 
   static void handleElectionTimeout(Node node) {

@@ -1,36 +1,31 @@
 package io.keelmq.broker.replica.jraft;
 
-import com.alipay.remoting.Connection;
-import com.alipay.remoting.RejectedExecutionPolicy;
-import com.alipay.remoting.RejectionProcessableInvokeCallback;
-import com.alipay.remoting.exception.RemotingException;
-import com.alipay.remoting.rpc.RpcClient;
-import com.alipay.remoting.rpc.exception.InvokeTimeoutException;
 import com.alipay.sofa.jraft.rpc.InvokeCallback;
-import com.alipay.sofa.jraft.rpc.RpcRequests.PingRequest;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.Message;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.keelmq.broker.replica.membership.PeerPolicy;
-import io.netty.channel.ChannelOption;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Raft connection of one node to one peer. No call blocks: JRaft sends under the node's lock,
- * and a candidate that waits there for a dead machine splits the vote.
+ * The Raft connection of one node to one peer, over one socket after the other. No call blocks:
+ * JRaft sends under the node's lock, and a candidate that waits there for a dead machine splits the
+ * vote.
  *
  * <p>Requests wait for the first attempt to connect. After a failure they fail at once, until an
- * attempt in the background succeeds. A connection that does not answer is closed, because TCP's
- * pauses between retransmissions double, and would outlast the fault.
+ * attempt in the background succeeds.
  *
- * <p>With users, a connection is used only after the peer has proved the cluster's secret. If the
- * peer cannot, and the {@link PeerPolicy} allows it, a second connection is opened without a proof.
+ * <p>With users, a socket is used only after the peer has proved the cluster's secret. If the peer
+ * cannot, and the {@link PeerPolicy} allows it, a second socket is opened without a proof.
  *
  * <p>Thread-safe. The lock guards the attempts and the end.
  */
@@ -38,60 +33,63 @@ final class PeerConnection {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
 
-  private static final int CONNECT_MILLIS = 500;
-
   /** Includes the TLS handshake between two JVMs that have just started. */
   private static final int GREETING_MILLIS = 5_000;
 
-  /** The peer answers a ping on its network thread, however slow its disk is. */
-  private static final int PING_MILLIS = 2_000;
-
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The attribute of a connection whose peer has proved the secret. */
-  private static final String PROVED = "keelmq.proved";
+  /** Gives a new socket its event loop and its TLS, and starts to connect it. */
+  interface Connector {
+    ChannelFuture connect(RaftSocket socket, InetSocketAddress peer);
+  }
 
-  private final RpcClient bolt;
-  private final String address;
+  private record Open(PeerCalls calls, boolean isProved) {}
+
+  private final Connector connector;
+  private final Endpoint address;
   private final PeerPolicy policy;
   private final LongSupplier nanos;
-  private final AtomicBoolean pinging = new AtomicBoolean();
 
   /** The first attempt, or the last one that succeeded. */
-  private volatile CompletableFuture<Connection> current = new CompletableFuture<>();
+  private volatile CompletableFuture<Open> current = new CompletableFuture<>();
 
-  private volatile long answeredNanos;
   private volatile long usedNanos;
   private volatile boolean unreachable;
   private volatile boolean refusalLogged;
+
+  /** The latest socket; null before the first. All earlier ones are closed. */
+  private volatile PeerCalls latest;
+
   private boolean connecting;
   private long retryNanos;
   private boolean closed;
 
   /**
-   * @param address host:port; the name is resolved for each attempt
+   * @param address its name is resolved for each attempt
    */
-  PeerConnection(RpcClient bolt, String address, PeerPolicy policy, LongSupplier nanos) {
+  PeerConnection(Connector connector, Endpoint address, PeerPolicy policy, LongSupplier nanos) {
     this.policy = policy;
-    this.bolt = bolt;
+    this.connector = connector;
     this.address = address;
     this.nanos = nanos;
     this.retryNanos = nanos.getAsLong();
-    this.answeredNanos = retryNanos;
     this.usedNanos = retryNanos;
   }
 
   /** Whether a request can be sent. Starts an attempt if there is no connection. */
   boolean check() {
     usedNanos = nanos.getAsLong();
-    CompletableFuture<Connection> now = current;
-    if (now.isDone() && !now.isCompletedExceptionally() && now.join().isFine()) {
-      if (policy.acceptsUnproved() || now.join().getAttribute(PROVED) != null) {
-        return now.join().getChannel().isWritable();
+    CompletableFuture<Open> now = current;
+    if (now.isDone() && !now.isCompletedExceptionally()) {
+      Open open = now.join();
+      if (open.calls().socket.isActive()) {
+        if (open.isProved() || policy.acceptsUnproved()) {
+          return true;
+        }
+        open.calls().socket.reset();
       }
-      reset(now.join());
     }
-    connectLater();
+    connectLater(now);
     return !now.isDone();
   }
 
@@ -104,28 +102,48 @@ final class PeerConnection {
     return nanos.getAsLong() - usedNanos;
   }
 
-  private synchronized void connectLater() {
-    if (!closed && !connecting && nanos.getAsLong() - retryNanos >= 0) {
+  /** Sends a request. The callback is called once, by its own executor. */
+  void send(Message request, InvokeCallback done, int timeoutMillis) {
+    if (!check()) {
+      PeerCalls.fail(done, "no connection to " + address);
+      return;
+    }
+    current.whenComplete(
+        (open, failure) -> {
+          if (failure == null) {
+            open.calls().send(request, done, timeoutMillis);
+          } else {
+            PeerCalls.fail(done, "no connection to " + address + ": " + failure);
+          }
+        });
+  }
+
+  /**
+   * @param seen what the caller has found unusable; an attempt may have replaced it since
+   */
+  private synchronized void connectLater(CompletableFuture<Open> seen) {
+    if (!closed && !connecting && seen == current && nanos.getAsLong() - retryNanos >= 0) {
       connecting = true;
       var unused = RaftTimers.after(0, this::connect);
     }
   }
 
   private void connect() {
-    Connection opened = null;
     try {
-      opened = bolt.createStandaloneConnection(address, CONNECT_MILLIS);
-      if (policy.secret().exists() && !prove(opened)) {
-        opened = bolt.createStandaloneConnection(address, CONNECT_MILLIS);
-        RaftGate.Proving.skip(opened.getChannel());
-      }
-      bolt.invokeSync(opened, ping(), GREETING_MILLIS);
-      connected(opened);
-    } catch (RemotingException | InterruptedException | TimeoutException | RuntimeException e) {
-      // The root of a thread that nothing interrupts. Bolt throws if it was shut down meanwhile.
+      var peer = new InetSocketAddress(InetAddress.getByName(address.getIp()), address.getPort());
+      boolean isProved = policy.secret().exists() && prove(open(peer, true));
+      PeerCalls calls = isProved ? latest : open(peer, false);
+      calls.ping(GREETING_MILLIS).get();
+      connected(new Open(calls, isProved));
+    } catch (IOException
+        | ExecutionException
+        | InterruptedException
+        | TimeoutException
+        | RuntimeException e) {
+      // This is the root of a thread that nothing interrupts.
       LOG.debug("no Raft connection to {}", address, e);
-      if (opened != null) {
-        reset(opened);
+      if (latest != null) {
+        latest.socket.reset();
       }
       unreachable = true;
       current.completeExceptionally(e);
@@ -134,14 +152,33 @@ final class PeerConnection {
     }
   }
 
+  private PeerCalls open(InetSocketAddress peer, boolean withGate)
+      throws IOException, ExecutionException, InterruptedException {
+    ChannelFuture connected;
+    synchronized (this) {
+      if (closed) {
+        throw new IOException("the node has stopped");
+      }
+      var socket = new RaftSocket();
+      if (withGate) {
+        socket.pipeline().addLast(new RaftGate.Proving(policy.secret()));
+      }
+      latest = new PeerCalls(socket, nanos, this::silent);
+      socket.readFrames();
+      socket.pipeline().addLast(latest);
+      connected = connector.connect(socket, peer);
+    }
+    connected.get();
+    return latest;
+  }
+
   /**
-   * @return false if the peer has closed the connection, and may be used without a proof
+   * @return false if the peer has closed the socket, and may be used without a proof
    */
-  private boolean prove(Connection opened)
-      throws RemotingException, InterruptedException, TimeoutException {
+  private boolean prove(PeerCalls calls)
+      throws IOException, InterruptedException, TimeoutException {
     try {
-      if (RaftGate.Proving.prove(opened.getChannel()).get(GREETING_MILLIS, TimeUnit.MILLISECONDS)) {
-        opened.setAttribute(PROVED, true);
+      if (RaftGate.Proving.prove(calls.socket).get(GREETING_MILLIS, TimeUnit.MILLISECONDS)) {
         return true;
       }
     } catch (ExecutionException e) {
@@ -154,22 +191,19 @@ final class PeerConnection {
   }
 
   /** Logs only the first one in a row, because attempts follow each other quickly. */
-  private RemotingException refusal(String reason) {
+  private IOException refusal(String reason) {
     if (!refusalLogged) {
       LOG.warn("no Raft connection to {}: {}", address, reason);
     }
     refusalLogged = true;
-    return new RemotingException(reason);
+    return new IOException(reason);
   }
 
-  private synchronized void connected(Connection opened) {
+  private void connected(Open open) {
     refusalLogged = false;
     unreachable = false;
-    if (closed) {
-      opened.close();
-    } else if (!current.complete(opened)) {
-      current = CompletableFuture.completedFuture(opened);
-    }
+    current.complete(open);
+    current = CompletableFuture.completedFuture(open);
   }
 
   private synchronized void attempted() {
@@ -177,129 +211,18 @@ final class PeerConnection {
     retryNanos = nanos.getAsLong() + RETRY_NANOS;
   }
 
-  private static PingRequest ping() {
-    return PingRequest.newBuilder().setSendTimestamp(0).build();
+  private void silent() {
+    LOG.info("a Raft connection is closed because it is silent, peer={}", address);
+    unreachable = true;
   }
 
-  /** Sends a request. The callback is called once, by its own executor. */
-  void send(Object request, InvokeCallback done, int timeoutMillis) {
-    if (!check()) {
-      fail(done, new RemotingException("no connection to " + address + " takes the request"));
-      return;
+  void close() {
+    synchronized (this) {
+      closed = true;
     }
-    current.whenComplete(
-        (connection, failure) -> {
-          if (failure != null) {
-            fail(done, failure);
-          } else if (connection.getChannel().eventLoop().inEventLoop()) {
-            // A write on this thread would overtake those that other threads have queued for it.
-            connection
-                .getChannel()
-                .eventLoop()
-                .execute(() -> write(connection, request, done, timeoutMillis));
-          } else {
-            write(connection, request, done, timeoutMillis);
-          }
-        });
-  }
-
-  private void write(
-      Connection connection, Object request, InvokeCallback done, int timeoutMillis) {
-    try {
-      bolt.invokeWithCallback(connection, request, new Answer(connection, done), timeoutMillis);
-    } catch (RemotingException | RuntimeException e) {
-      fail(done, e);
-    }
-  }
-
-  private static void fail(InvokeCallback done, Throwable why) {
-    later(done.executor(), () -> done.complete(null, why));
-  }
-
-  /** Runs a callback of the node, unless the node has stopped. */
-  static void later(Executor executor, Runnable callback) {
-    try {
-      executor.execute(callback);
-    } catch (RejectedExecutionException e) {
-      LOG.debug("the node has stopped", e);
-    }
-  }
-
-  /**
-   * A request has timed out. Closes the connection if a ping does too, and nothing else arrives.
-   */
-  private void suspect(Connection connection) {
-    if (!connection.isFine() || !pinging.compareAndSet(false, true)) {
-      return;
-    }
-    long askedNanos = nanos.getAsLong();
-    var unused =
-        RaftTimers.after(
-            0,
-            () -> {
-              try {
-                bolt.invokeSync(connection, ping(), PING_MILLIS);
-              } catch (RemotingException | InterruptedException | RuntimeException e) {
-                if (answeredNanos - askedNanos < 0 && connection.isFine()) {
-                  LOG.info("a Raft connection is closed because it is silent, peer={}", address);
-                  unreachable = true;
-                  reset(connection);
-                }
-              } finally {
-                pinging.set(false);
-              }
-            });
-  }
-
-  /** Discards unsent requests, which would reach the peer long after newer ones. */
-  private static void reset(Connection connection) {
-    try {
-      connection.getChannel().config().setOption(ChannelOption.SO_LINGER, 0);
-    } catch (RuntimeException e) {
-      LOG.debug("the connection is closed already", e);
-    }
-    connection.close();
-  }
-
-  synchronized void close() {
-    closed = true;
-    current.completeExceptionally(new RemotingException("the node has stopped"));
-    current.thenAccept(Connection::close);
-  }
-
-  /** Passes Bolt's result to JRaft. */
-  private final class Answer implements RejectionProcessableInvokeCallback {
-
-    private final Connection connection;
-    private final InvokeCallback done;
-
-    Answer(Connection connection, InvokeCallback done) {
-      this.connection = connection;
-      this.done = done;
-    }
-
-    @Override
-    public void onResponse(Object result) {
-      answeredNanos = nanos.getAsLong();
-      done.complete(result, null);
-    }
-
-    @Override
-    public void onException(Throwable failure) {
-      if (failure instanceof InvokeTimeoutException) {
-        suspect(connection);
-      }
-      done.complete(null, failure);
-    }
-
-    @Override
-    public Executor getExecutor() {
-      return done.executor();
-    }
-
-    @Override
-    public RejectedExecutionPolicy rejectedExecutionPolicy() {
-      return RejectedExecutionPolicy.CALLER_HANDLE_EXCEPTION;
+    current.completeExceptionally(new IOException("the node has stopped"));
+    if (latest != null) {
+      latest.close();
     }
   }
 }

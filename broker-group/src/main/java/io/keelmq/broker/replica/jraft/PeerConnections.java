@@ -1,13 +1,19 @@
 package io.keelmq.broker.replica.jraft;
 
-import com.alipay.remoting.rpc.RpcClient;
 import com.alipay.sofa.jraft.util.Endpoint;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.Unreachable;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.replica.membership.PeerPolicy;
+import io.keelmq.server.Dialer;
+import io.keelmq.server.tls.Certificates;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -19,30 +25,47 @@ import java.util.function.LongSupplier;
 public final class PeerConnections {
 
   private static final long UNUSED_NANOS = TimeUnit.MINUTES.toNanos(1);
-
-  final RpcClient bolt = new RpcClient();
+  private static final int CONNECT_MILLIS = 500;
 
   private final Map<Endpoint, PeerConnection> peers = new ConcurrentHashMap<>();
+  private final Optional<SslContext> tls;
   private final PeerPolicy policy;
+  private final Dialer dialer;
   private final LongSupplier nanos;
+  private volatile EventLoopGroup loops;
   private volatile List<Voter> voters = List.of();
   private volatile boolean closed;
 
   private record Voter(Member member, PeerConnection connection) {}
 
-  PeerConnections(PeerPolicy policy, LongSupplier nanos) {
+  PeerConnections(Certificates certificates, PeerPolicy policy, Dialer dialer, LongSupplier nanos) {
+    this.tls = RaftTls.connecting(certificates);
     this.policy = policy;
+    this.dialer = dialer;
     this.nanos = nanos;
+  }
+
+  /** Call this before the first request, and {@link #close} before the group leaves the server. */
+  public void useLoopsOf(RaftServer server) {
+    loops = server.loops();
   }
 
   PeerConnection to(Endpoint peer) {
     PeerConnection connection =
-        peers.computeIfAbsent(
-            peer, same -> new PeerConnection(bolt, peer.toString(), policy, nanos));
+        peers.computeIfAbsent(peer, same -> new PeerConnection(this::connect, peer, policy, nanos));
     if (closed) {
       connection.close();
     }
     return connection;
+  }
+
+  private ChannelFuture connect(RaftSocket socket, InetSocketAddress peer) {
+    loops.register(socket);
+    // TLS checks the name of the peer, wherever the dialer leads.
+    tls.map(context -> context.newHandler(socket.alloc(), peer.getHostString(), peer.getPort()))
+        .ifPresent(socket.pipeline()::addFirst);
+    socket.config().setConnectTimeoutMillis(CONNECT_MILLIS);
+    return socket.connect(dialer.route(peer));
   }
 
   /** Sets the other voters, and closes the connections to members that have left. */
@@ -73,7 +96,7 @@ public final class PeerConnections {
         .toList();
   }
 
-  void close() {
+  public void close() {
     closed = true;
     peers.values().forEach(PeerConnection::close);
   }

@@ -2,17 +2,24 @@ package io.keelmq.broker.replica.jraft;
 
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.error.RaftError;
-import com.alipay.sofa.jraft.rpc.Connection;
 import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.InstallSnapshotRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ReadIndexRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
+import com.alipay.sofa.jraft.rpc.RpcRequests.TimeoutNowRequest;
 import com.alipay.sofa.jraft.rpc.impl.core.AppendEntriesRequestProcessor;
 import com.alipay.sofa.jraft.rpc.impl.core.GetFileRequestProcessor;
+import com.alipay.sofa.jraft.rpc.impl.core.InstallSnapshotRequestProcessor;
+import com.alipay.sofa.jraft.rpc.impl.core.ReadIndexRequestProcessor;
+import com.alipay.sofa.jraft.rpc.impl.core.RequestVoteRequestProcessor;
+import com.alipay.sofa.jraft.rpc.impl.core.TimeoutNowRequestProcessor;
+import com.google.protobuf.Message;
 import io.keelmq.access.ClusterSecret;
 import io.keelmq.broker.replica.membership.PeerPolicy;
 import io.keelmq.broker.replica.snapshot.Snapshots.Published;
@@ -27,7 +34,6 @@ import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -180,20 +186,25 @@ public final class PeerRequests {
   }
 
   /**
-   * Handles a request with entries, or a heartbeat. Called on the connection's thread.
+   * Handles a request, mostly on another thread. Called on the connection's thread.
    *
-   * @param connection identifies the caller's connection
+   * @param caller its remote address identifies its connection
+   * @throws RejectedExecutionException if too many requests wait, or the group has stopped
    */
-  void append(RpcContext caller, String connection, AppendEntriesRequest request) {
-    queue.handle(request, guarded(() -> appendInOrder(caller, connection, request)));
+  void handle(RpcContext caller, Message request) {
+    if (request instanceof AppendEntriesRequest entries) {
+      queue.handle(entries, guarded(() -> appendInOrder(caller, entries)));
+    } else {
+      threads.execute(guarded(() -> answer(caller, request)));
+    }
   }
 
-  private void appendInOrder(RpcContext caller, String connection, AppendEntriesRequest request) {
-    lastConnection = connection;
+  private void appendInOrder(RpcContext caller, AppendEntriesRequest request) {
+    lastConnection = caller.getRemoteAddress();
     lastSender = request.getServerId();
     contact.heard(request.getCommittedIndex());
     doubt.heard(request);
-    appends.handleRequest(new Amended(caller, this::withFollowerState), request);
+    appends.handleRequest(new AmendedCaller(caller, this::withFollowerState), request);
   }
 
   private Object withFollowerState(Object response) {
@@ -219,16 +230,26 @@ public final class PeerRequests {
     }
   }
 
-  /** Handles a request for a vote or a pre-vote, on another thread. */
-  void vote(RpcProcessor<RequestVoteRequest> raft, RpcContext caller, RequestVoteRequest request) {
+  private void answer(RpcContext caller, Message request) {
+    if (request instanceof ReadIndexRequest read) {
+      new ReadIndexRequestProcessor(threads).handleRequest(caller, read);
+    } else if (request instanceof RequestVoteRequest vote) {
+      doubt.refusal(vote).ifPresentOrElse(caller::sendResponse, () -> vote(caller, vote));
+    } else if (request instanceof TimeoutNowRequest transfer) {
+      new TimeoutNowRequestProcessor(threads).handleRequest(caller, transfer);
+    } else if (request instanceof InstallSnapshotRequest install) {
+      new InstallSnapshotRequestProcessor(threads).handleRequest(caller, install);
+    } else {
+      pieces.handleRequest(caller, (GetFileRequest) request);
+    }
+  }
+
+  private void vote(RpcContext caller, RequestVoteRequest request) {
     RpcContext answered =
-        request.getPreVote() ? new Amended(caller, response -> preVote(request, response)) : caller;
-    answer(
-        () ->
-            doubt
-                .refusal(request)
-                .ifPresentOrElse(
-                    caller::sendResponse, () -> raft.handleRequest(answered, request)));
+        request.getPreVote()
+            ? new AmendedCaller(caller, response -> preVote(request, response))
+            : caller;
+    new RequestVoteRequestProcessor(threads).handleRequest(answered, request);
   }
 
   private Object preVote(RequestVoteRequest request, Object response) {
@@ -237,43 +258,6 @@ public final class PeerRequests {
             && (standsInstead.test(request) || !preVotes.mayGrant(request))
         ? answer.toBuilder().setGranted(false).build()
         : response;
-  }
-
-  /** Changes JRaft's answer on its way to the caller. */
-  private record Amended(RpcContext caller, UnaryOperator<Object> change) implements RpcContext {
-
-    @Override
-    public void sendResponse(Object response) {
-      caller.sendResponse(change.apply(response));
-    }
-
-    @Override
-    public Connection getConnection() {
-      return caller.getConnection();
-    }
-
-    @Override
-    public String getRemoteAddress() {
-      return caller.getRemoteAddress();
-    }
-  }
-
-  /** Sends a piece of a snapshot, on another thread. */
-  void send(RpcContext caller, GetFileRequest piece) {
-    handle(pieces, caller, piece);
-  }
-
-  /**
-   * Handles any other request, on another thread.
-   *
-   * @param raft JRaft's own processor
-   */
-  <T> void handle(RpcProcessor<T> raft, RpcContext caller, T request) {
-    answer(() -> raft.handleRequest(caller, request));
-  }
-
-  private void answer(Runnable handler) {
-    threads.execute(guarded(handler));
   }
 
   private static Runnable guarded(Runnable handler) {

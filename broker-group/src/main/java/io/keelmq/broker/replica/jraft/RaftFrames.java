@@ -1,183 +1,248 @@
 package io.keelmq.broker.replica.jraft;
 
-import com.alipay.remoting.CommandDecoder;
-import com.alipay.remoting.CommandEncoder;
-import com.alipay.remoting.CommandFactory;
-import com.alipay.remoting.CommandHandler;
-import com.alipay.remoting.ExtendedNettyChannelHandler;
-import com.alipay.remoting.HeartbeatTrigger;
-import com.alipay.remoting.Protocol;
-import com.alipay.remoting.ProtocolManager;
-import com.alipay.remoting.RemotingCommand;
-import com.alipay.remoting.RemotingContext;
-import com.alipay.remoting.codec.AbstractBatchDecoder;
-import com.alipay.remoting.exception.CodecException;
-import com.alipay.remoting.rpc.RpcRemoting;
-import com.alipay.remoting.rpc.protocol.RpcCommandCode;
-import com.alipay.remoting.rpc.protocol.RpcProtocol;
-import com.alipay.remoting.rpc.protocol.RpcProtocolV2;
-import com.alipay.remoting.rpc.protocol.RpcResponseProcessor;
-import io.netty.buffer.ByteBuf;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandler;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInitializer;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.rpc.RpcRequests;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
+import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequestHeader;
+import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
+import io.keelmq.common.SharedBytes;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.ProtocolException;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.function.Supplier;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Refuses frames that no member sends, before Bolt allocates memory for the announced lengths.
+ * The frames of a Raft connection. The format is version 1 of the Bolt protocol, which brokers of
+ * version 1.0.0 speak. Numbers are big-endian.
  *
- * <p>Bolt (1.6.12, {@code RpcCommandDecoder}) trusts the lengths in a frame's header. A frame of 30
- * bytes that announces 2 GiB overflows the sum of the lengths, makes Bolt allocate an array of 2
- * GiB, and ends the process with an OutOfMemoryError. Any client that reaches the Raft port could
- * stop a whole group this way. This class closes such a connection. Bolt's protocols are shared by
- * the whole process, so these are too; stateless.
+ * <pre>
+ * bytes
+ *   1    protocol: 1
+ *   1    type: 1 in a request, 0 in an answer
+ *   2    command: 1 in a request, 2 in an answer, 0 in a keep-alive and its answer
+ *   1    version: 1
+ *   4    id, which the answer repeats
+ *   1    codec: 1
+ *   4    in a request: its time limit in milliseconds
+ *   2    in an answer: the status, which is 0 if a message follows
+ * 2,2,4  the lengths of the three parts that follow
+ *        the name of the message's Java class
+ *        in a request with entries: a header that repeats its group, sender and receiver
+ *        the message, as protobuf
+ * </pre>
  *
- * <p>Bolt also passes each answer to a thread of its own, which only passes it to the thread that
- * waits for it. Here the connection's thread does that, which saves a change of threads for each
- * heartbeat and each batch of entries.
+ * <p>An instance decodes one connection, and is owned by its event loop. It allocates memory only
+ * for bytes that have arrived, never for a length that a frame announces.
  */
-final class RaftFrames {
+final class RaftFrames extends ByteToMessageDecoder {
 
   /** More than the largest entry, and than a batch of smaller ones, including their overhead. */
   static final int MAX_CONTENT_BYTES = 16 << 20;
 
-  private static final byte RESPONSE = 0;
+  private static final byte PROTOCOL = 1;
+  private static final byte VERSION = 1;
+  private static final byte CODEC = 1;
 
-  static {
-    try {
-      // This class registers Bolt's protocols when it is initialized, and would not replace ours.
-      Class.forName(RpcRemoting.class.getName());
-    } catch (ClassNotFoundException e) {
-      throw new IllegalStateException(e);
-    }
-    bound(RpcProtocol.PROTOCOL_CODE, 0);
-    bound(RpcProtocolV2.PROTOCOL_CODE, 2);
+  private static final byte ANSWER_TYPE = 0;
+  private static final byte REQUEST_TYPE = 1;
+
+  private static final short KEEP_ALIVE_COMMAND = 0;
+  private static final short REQUEST_COMMAND = 1;
+  private static final short ANSWER_COMMAND = 2;
+
+  private static final int TYPE_AT = 1;
+  private static final int COMMAND_AT = 2;
+  private static final int ID_AT = 5;
+  private static final int STATUS_AT = 10;
+  private static final int LENGTHS_BYTES = 8;
+  private static final int ANSWER_HEAD_BYTES = 20;
+  private static final int REQUEST_HEAD_BYTES = 22;
+
+  private static final byte[] NO_HEADER = {};
+
+  /** The requests with which JRaft's tools change members are not among them. */
+  private static final Map<String, Message> REQUESTS =
+      byName(
+          RpcRequests.PingRequest.getDefaultInstance(),
+          AppendEntriesRequest.getDefaultInstance(),
+          RpcRequests.RequestVoteRequest.getDefaultInstance(),
+          RpcRequests.TimeoutNowRequest.getDefaultInstance(),
+          RpcRequests.ReadIndexRequest.getDefaultInstance(),
+          RpcRequests.InstallSnapshotRequest.getDefaultInstance(),
+          RpcRequests.GetFileRequest.getDefaultInstance());
+
+  private static final Map<String, Message> ANSWERS =
+      byName(
+          ErrorResponse.getDefaultInstance(),
+          RpcRequests.AppendEntriesResponse.getDefaultInstance(),
+          RpcRequests.RequestVoteResponse.getDefaultInstance(),
+          RpcRequests.TimeoutNowResponse.getDefaultInstance(),
+          RpcRequests.ReadIndexResponse.getDefaultInstance(),
+          RpcRequests.InstallSnapshotResponse.getDefaultInstance(),
+          RpcRequests.GetFileResponse.getDefaultInstance());
+
+  sealed interface Frame {}
+
+  record Request(int id, Message message) implements Frame {}
+
+  record Answer(int id, Message message) implements Frame {}
+
+  /** A broker of version 1.0.0 sends it on an idle connection, and needs an answer. */
+  record KeepAlive(int id) implements Frame {}
+
+  RaftFrames() {
+    // The pieces of a large frame are joined without a copy, and freed as soon as it is read.
+    setCumulator(COMPOSITE_CUMULATOR);
+    setDiscardAfterReads(1);
   }
 
-  private RaftFrames() {}
-
-  /** Call this before the first connection; the work is done once. */
-  static void ensure() {
-    // The static initializer has run.
+  @Override
+  protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out)
+      throws IOException {
+    if (context.channel().isActive()) {
+      read(in).ifPresent(out::add);
+    } else {
+      // The connection was refused or broken, so the rest of its bytes must have no effect.
+      in.skipBytes(in.readableBytes());
+    }
   }
 
   /**
-   * @param extra how many bytes longer the header of this protocol is than that of version 1
+   * Takes the next frame out of a buffer.
+   *
+   * @return empty if the frame is not complete; then nothing is taken
+   * @throws IOException if no member sends such bytes. Close the connection.
    */
-  private static void bound(byte code, int extra) {
-    Protocol protocol = ProtocolManager.unRegisterProtocol(code);
-    protocol
-        .getCommandHandler()
-        .registerProcessor(RpcCommandCode.RPC_RESPONSE, new DirectAnswers());
-    ProtocolManager.registerProtocol(
-        new Bounded(protocol, new Decoder(protocol.getDecoder(), extra)), code);
+  static Optional<Frame> read(ByteBuf in) throws IOException {
+    int at = in.readerIndex();
+    if (in.readableBytes() <= TYPE_AT) {
+      return Optional.empty();
+    }
+    byte type = in.getByte(at + TYPE_AT);
+    if (in.getByte(at) != PROTOCOL || (type != REQUEST_TYPE && type != ANSWER_TYPE)) {
+      throw new ProtocolException(
+          "a frame begins with %04x, expected 0100 or 0101".formatted(in.getShort(at)));
+    }
+    int headBytes = type == REQUEST_TYPE ? REQUEST_HEAD_BYTES : ANSWER_HEAD_BYTES;
+    if (in.readableBytes() < headBytes) {
+      return Optional.empty();
+    }
+    int lengthsAt = at + headBytes - LENGTHS_BYTES;
+    int nameBytes = in.getUnsignedShort(lengthsAt);
+    int headerBytes = in.getUnsignedShort(lengthsAt + 2);
+    long contentBytes = in.getUnsignedInt(lengthsAt + 4);
+    if (contentBytes > MAX_CONTENT_BYTES) {
+      throw new ProtocolException(
+          "a frame announces %d bytes, expected at most %d"
+              .formatted(contentBytes, MAX_CONTENT_BYTES));
+    }
+    if (in.readableBytes() < headBytes + nameBytes + headerBytes + contentBytes) {
+      return Optional.empty();
+    }
+    int id = in.getInt(at + ID_AT);
+    String name = in.skipBytes(headBytes).readCharSequence(nameBytes, US_ASCII).toString();
+    byte[] content = new byte[(int) contentBytes];
+    in.skipBytes(headerBytes).readBytes(content);
+    if (type == ANSWER_TYPE) {
+      short status = in.getShort(at + STATUS_AT);
+      return Optional.of(
+          new Answer(id, status == 0 ? parse(ANSWERS, name, content) : failure(status)));
+    }
+    return Optional.of(
+        in.getShort(at + COMMAND_AT) == KEEP_ALIVE_COMMAND
+            ? new KeepAlive(id)
+            : new Request(id, parse(REQUESTS, name, content)));
   }
 
-  /** Reads large frames in few pieces, and joins the pieces without copying them. */
-  static final class LargeReads implements ExtendedNettyChannelHandler {
-
-    private static final int MOST_BYTES = 512 << 10;
-
-    private final Supplier<List<ChannelHandler>> first;
-
-    /**
-     * @param first creates the handlers that see a connection's bytes before Bolt
-     */
-    LargeReads(Supplier<List<ChannelHandler>> first) {
-      this.first = first;
+  private static Message parse(Map<String, Message> types, String name, byte[] content)
+      throws IOException {
+    Message type = types.get(name);
+    if (type == null) {
+      throw new ProtocolException("a frame has a message that members do not send");
     }
-
-    @Override
-    public List<ChannelHandler> frontChannelHandlers() {
-      return first.get();
-    }
-
-    @Override
-    public List<ChannelHandler> backChannelHandlers() {
-      return List.of(
-          new ChannelInitializer<Channel>() {
-            @Override
-            protected void initChannel(Channel channel) {
-              channel
-                  .config()
-                  .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(64, 2_048, MOST_BYTES));
-              AbstractBatchDecoder decoder = channel.pipeline().get(AbstractBatchDecoder.class);
-              decoder.setCumulator(AbstractBatchDecoder.COMPOSITE_CUMULATOR);
-              decoder.setDiscardAfterReads(1);
-            }
-          });
-    }
+    return SharedBytes.parse(type.getParserForType(), UnsafeByteOperations.unsafeWrap(content));
   }
 
-  private static final class DirectAnswers extends RpcResponseProcessor {
-    @Override
-    public void process(RemotingContext context, RemotingCommand answer, ExecutorService threads) {
-      doProcess(context, answer);
-    }
+  private static Message failure(short status) {
+    return ErrorResponse.newBuilder()
+        .setErrorCode(RaftError.EINTERNAL.getNumber())
+        .setErrorMsg("the peer has refused the request with status " + status)
+        .build();
   }
 
-  private record Bounded(Protocol bolt, CommandDecoder decoder) implements Protocol {
-    @Override
-    public CommandEncoder getEncoder() {
-      return (context, command, out) ->
-          SharedEntries.encode(bolt.getEncoder(), context, command, out);
-    }
-
-    @Override
-    public CommandDecoder getDecoder() {
-      return decoder;
-    }
-
-    @Override
-    public HeartbeatTrigger getHeartbeatTrigger() {
-      return bolt.getHeartbeatTrigger();
-    }
-
-    @Override
-    public CommandHandler getCommandHandler() {
-      return bolt.getCommandHandler();
-    }
-
-    @Override
-    public CommandFactory getCommandFactory() {
-      return bolt.getCommandFactory();
-    }
+  /** The caller releases the buffer, or passes it to {@link RaftSocket#send}. */
+  static ByteBuf request(int id, Message message, int timeoutMillis) {
+    byte[] header = message instanceof AppendEntriesRequest entries ? header(entries) : NO_HEADER;
+    int bytes = REQUEST_HEAD_BYTES + header.length + bytesOf(message);
+    return finish(
+        begin(bytes, REQUEST_TYPE, REQUEST_COMMAND, id).writeInt(timeoutMillis), header, message);
   }
 
-  /** Checks a frame's header as soon as it is complete, without moving the reader index. */
-  private record Decoder(CommandDecoder bolt, int extra) implements CommandDecoder {
+  static ByteBuf answer(int id, Message message) {
+    int bytes = ANSWER_HEAD_BYTES + bytesOf(message);
+    return finish(begin(bytes, ANSWER_TYPE, ANSWER_COMMAND, id).writeShort(0), NO_HEADER, message);
+  }
 
-    @Override
-    public void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out)
-        throws Exception {
-      requireBounded(in);
-      bolt.decode(context, in, out);
-    }
+  static ByteBuf keepAliveAnswer(int id) {
+    return begin(ANSWER_HEAD_BYTES, ANSWER_TYPE, KEEP_ALIVE_COMMAND, id)
+        .writeShort(0)
+        .writeZero(LENGTHS_BYTES);
+  }
 
-    private void requireBounded(ByteBuf in) throws CodecException {
-      // Version 1: code, type. Version 2 has its version byte in between.
-      int typeAt = extra == 0 ? 1 : 2;
-      if (in.readableBytes() <= typeAt) {
-        return;
-      }
-      int from = in.readerIndex();
-      // A response has a status of 2 bytes where a request has a timeout of 4.
-      int lengthsAt = (in.getByte(from + typeAt) == RESPONSE ? 12 : 14) + extra;
-      if (in.readableBytes() < lengthsAt + 8) {
-        return;
-      }
-      short name = in.getShort(from + lengthsAt);
-      short header = in.getShort(from + lengthsAt + 2);
-      int content = in.getInt(from + lengthsAt + 4);
-      if (name < 0 || header < 0 || content < 0 || content > MAX_CONTENT_BYTES) {
-        throw new CodecException(
-            "a frame announces %d, %d and %d bytes, expected at most %d of content"
-                .formatted(name, header, content, MAX_CONTENT_BYTES));
-      }
+  /** A broker of version 1.0.0 refuses entries without it. */
+  private static byte[] header(AppendEntriesRequest entries) {
+    return AppendEntriesRequestHeader.newBuilder()
+        .setGroupId(entries.getGroupId())
+        .setServerId(entries.getServerId())
+        .setPeerId(entries.getPeerId())
+        .build()
+        .toByteArray();
+  }
+
+  private static int bytesOf(Message message) {
+    return nameOf(message).length() + message.getSerializedSize();
+  }
+
+  private static ByteBuf begin(int bytes, byte type, short command, int id) {
+    ByteBuf frame = RaftSocket.BUFFERS.directBuffer(bytes, bytes);
+    frame.writeByte(PROTOCOL).writeByte(type).writeShort(command);
+    return frame.writeByte(VERSION).writeInt(id).writeByte(CODEC);
+  }
+
+  /** Serializes the message straight into the buffer from which the socket takes it. */
+  private static ByteBuf finish(ByteBuf frame, byte[] header, Message message) {
+    String name = nameOf(message);
+    int contentBytes = message.getSerializedSize();
+    frame.writeShort(name.length()).writeShort(header.length).writeInt(contentBytes);
+    frame.writeCharSequence(name, US_ASCII);
+    frame.writeBytes(header);
+    try {
+      message.writeTo(
+          CodedOutputStream.newInstance(frame.nioBuffer(frame.writerIndex(), contentBytes)));
+    } catch (IOException e) {
+      frame.release();
+      throw new UncheckedIOException(e);
     }
+    return frame.writerIndex(frame.writerIndex() + contentBytes);
+  }
+
+  private static String nameOf(Message message) {
+    return message.getClass().getName();
+  }
+
+  private static Map<String, Message> byName(Message... types) {
+    return Stream.of(types).collect(Collectors.toUnmodifiableMap(RaftFrames::nameOf, type -> type));
   }
 }

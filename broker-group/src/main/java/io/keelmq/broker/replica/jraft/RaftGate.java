@@ -1,13 +1,13 @@
 package io.keelmq.broker.replica.jraft;
 
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.keelmq.access.ClusterSecret;
 import io.keelmq.access.PeerHandshake;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandler;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -144,7 +144,7 @@ final class RaftGate {
 
   /**
    * The handler for a connection that this broker opens. It discards what the peer sends before
-   * {@link #prove} or {@link #skip}.
+   * {@link #prove}.
    */
   static final class Proving extends ByteToMessageDecoder {
     private final PeerHandshake handshake;
@@ -169,11 +169,6 @@ final class RaftGate {
       var gate = (Proving) context.handler();
       context.executor().execute(() -> gate.greet(context));
       return gate.proved;
-    }
-
-    /** Lets the connection be used without a handshake. */
-    static void skip(Channel connection) {
-      connection.pipeline().remove(Proving.class);
     }
 
     private void greet(ChannelHandlerContext context) {

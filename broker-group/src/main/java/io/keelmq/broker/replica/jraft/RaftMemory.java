@@ -29,15 +29,15 @@ public final class RaftMemory extends RaftOptions {
    * Bytes in flight to all followers together; above it each follower gets one request at a time.
    * It is enough for 130 MB/s over 30 ms. More would only queue, and delay the heartbeats: a leader
    * steps down when requests are not answered within the election timeout. With the largest entries
-   * in flight to two followers the total stays within the memory share, and below Bolt's high water
-   * mark, above which no message is sent at all.
+   * in flight to two followers the total stays within the memory share, and below {@link
+   * RaftSocket#MOST_UNSENT_BYTES}.
    */
   static final int PIPELINE_BYTES = 4 << 20;
 
   /** JRaft stops adding entries to a request at this size. */
   static final int APPEND_BYTES = 1 << 20;
 
-  /** An entry is in JRaft's buffer, in the serializer's array, and in netty's buffer. */
+  /** A follower has an entry in Netty's buffer, in the request, and in JRaft's copy. */
   static final int COPIES = 3;
 
   /** Here, because the transport knows a node only by its options. */

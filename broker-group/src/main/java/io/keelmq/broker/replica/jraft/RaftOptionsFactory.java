@@ -57,8 +57,6 @@ public final class RaftOptionsFactory {
     node.setSharedSnapshotTimer(true);
     node.setSharedTimerPool(true);
 
-    // PeerConnection reconnects. Bolt would open a second connection that nobody uses.
-    node.setEnableBoltReconnect(false);
     node.setRpcDefaultTimeout(5_000);
     // This covers the whole transfer of a snapshot, which may be hundreds of gigabytes. A closed
     // connection ends the transfer earlier.

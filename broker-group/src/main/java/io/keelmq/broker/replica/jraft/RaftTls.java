@@ -1,45 +1,40 @@
 package io.keelmq.broker.replica.jraft;
 
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import io.grpc.netty.shaded.io.netty.util.AttributeKey;
 import io.keelmq.server.tls.Certificates;
 import io.keelmq.server.tls.Identity;
 import io.keelmq.server.tls.TlsOptions;
-import io.netty.buffer.ByteBuf;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandler;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOutboundHandlerAdapter;
-import io.netty.channel.ChannelPromise;
-import io.netty.handler.codec.ByteToMessageDecoder;
-import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslHandler;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Mutual TLS for Raft's connections. Bolt's own TLS is not used: it cannot share a port with
- * plaintext, which a running cluster needs for the change, it checks no host names, and it loads no
- * new certificates. Thread-safe.
+ * Mutual TLS for Raft's connections. The port also takes plaintext, which a running cluster needs
+ * for the change. Each new connection uses the certificates that were loaded last. Thread-safe.
  */
 final class RaftTls {
 
   /** The attribute of a connection with TLS that has the name of the broker at its other end. */
-  static final String BROKER = "keelmq.broker";
+  static final AttributeKey<String> BROKER = AttributeKey.valueOf("keelmq.broker");
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftTls.class);
   private static final String PROTOCOL = "TLSv1.3";
 
-  /** The first byte of TLS (RFC 8446, 5.1). That of Bolt is 1 or 2. */
+  /** The first byte of TLS (RFC 8446, 5.1). That of a frame is 1. */
   private static final byte HANDSHAKE = 0x16;
 
   private static final long WARN_EVERY_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -66,9 +61,9 @@ final class RaftTls {
                             .clientAuth(ClientAuth.REQUIRE)));
   }
 
-  /** The first handlers of a connection that the server has accepted. */
-  List<ChannelHandler> accepting() {
-    return server.isPresent() ? List.of(new Accept(server.get())) : List.of();
+  /** The first handler of a connection that the server has accepted, if it has certificates. */
+  Optional<ChannelHandler> accepting() {
+    return server.map(Accept::new);
   }
 
   private void greeted(Channel connection, SslHandler tls) {
@@ -76,11 +71,7 @@ final class RaftTls {
         .peer(tls.engine().getSession())
         .filter(peer -> peer.role() == Identity.Role.BROKER)
         .ifPresentOrElse(
-            peer ->
-                connection
-                    .attr(com.alipay.remoting.Connection.CONNECTION)
-                    .get()
-                    .setAttribute(BROKER, peer.name()),
+            peer -> connection.attr(BROKER).set(peer.name()),
             () -> refuse(connection, "its certificate is not that of a broker"));
   }
 
@@ -98,18 +89,17 @@ final class RaftTls {
     }
   }
 
-  /** The handler that a client puts first on each connection, if the settings ask for TLS. */
-  static Optional<Supplier<ChannelHandler>> connecting(Certificates certificates) {
+  /** For the connections that a node opens; empty unless the settings ask for TLS. */
+  static Optional<SslContext> connecting(Certificates certificates) {
     if (certificates.options().members() == TlsOptions.Members.ACCEPT) {
       return Optional.empty();
     }
-    SslContext context =
+    return Optional.of(
         build(
             SslContextBuilder.forClient()
                 .keyManager(certificates.keys())
                 .trustManager(certificates.ofServers())
-                .endpointIdentificationAlgorithm("HTTPS"));
-    return Optional.of(() -> new Connect(context));
+                .endpointIdentificationAlgorithm("HTTPS")));
   }
 
   private static SslContext build(SslContextBuilder builder) {
@@ -117,28 +107,6 @@ final class RaftTls {
       return builder.protocols(PROTOCOL).build();
     } catch (SSLException e) {
       throw new IllegalStateException("this Java has no " + PROTOCOL, e);
-    }
-  }
-
-  /** Waits for the host, which the server's certificate must have. */
-  private static final class Connect extends ChannelOutboundHandlerAdapter {
-    private final SslContext tls;
-
-    Connect(SslContext tls) {
-      this.tls = tls;
-    }
-
-    @Override
-    public void connect(
-        ChannelHandlerContext context,
-        SocketAddress remote,
-        SocketAddress local,
-        ChannelPromise done) {
-      var to = (InetSocketAddress) remote;
-      context
-          .pipeline()
-          .addFirst(tls.newHandler(context.alloc(), to.getHostString(), to.getPort()));
-      context.connect(remote, local, done);
     }
   }
 

@@ -1,8 +1,5 @@
 package io.keelmq.broker.replica.jraft;
 
-import com.alipay.remoting.CustomSerializerManager;
-import com.alipay.remoting.ExtendedNettyChannelHandler;
-import com.alipay.remoting.config.BoltGenericOption;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.ReplicatorGroup;
 import com.alipay.sofa.jraft.error.RemotingException;
@@ -10,45 +7,34 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RpcOptions;
 import com.alipay.sofa.jraft.rpc.InvokeCallback;
 import com.alipay.sofa.jraft.rpc.InvokeContext;
+import com.alipay.sofa.jraft.rpc.RaftRpcFactory;
 import com.alipay.sofa.jraft.rpc.RpcClient;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.GetFileRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
-import com.alipay.sofa.jraft.rpc.impl.BoltRaftRpcFactory;
-import com.alipay.sofa.jraft.rpc.impl.BoltRpcClient;
+import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.SPI;
-import io.keelmq.access.ClusterSecret;
+import com.google.protobuf.Message;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.replica.membership.PeerPolicy;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.tls.Certificates;
-import io.netty.channel.ChannelHandler;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOutboundHandlerAdapter;
-import io.netty.channel.ChannelPromise;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
- * JRaft's transport, with {@link PeerConnections} in place of Bolt's. It counts the bytes in flight
- * to other members and the snapshot chunks requested from them, and informs the {@link
- * HeartbeatPace} and the {@link PreVotes}. JRaft finds it through its service file, so it is
- * public.
+ * JRaft's transport, which sends with {@link PeerConnections}. It counts the bytes in flight to
+ * other members and the snapshot chunks requested from them, and informs the {@link HeartbeatPace}
+ * and the {@link PreVotes}. JRaft finds it through its service file, so it is public.
  */
 @SPI(priority = 1)
-public final class RaftTransport extends BoltRaftRpcFactory {
+public final class RaftTransport implements RaftRpcFactory {
 
   /** JRaft's options of a node. The transport knows a node only by them. */
   public static final class OfNode extends NodeOptions {
@@ -63,21 +49,15 @@ public final class RaftTransport extends BoltRaftRpcFactory {
     public final PreVotes preVotes;
     public final Seniority seniority;
     private final LongSupplier nanos;
-    private final Certificates certificates;
-    private final ClusterSecret secret;
-    private final Dialer dialer;
 
     private volatile Optional<Node> sender = Optional.empty();
     private volatile TailDoubt doubt = TailDoubt.none();
 
     OfNode(Certificates certificates, PeerPolicy peers, Dialer dialer, LongSupplier nanos) {
       this.nanos = nanos;
-      this.connections = new PeerConnections(peers, nanos);
+      this.connections = new PeerConnections(certificates, peers, dialer, nanos);
       this.preVotes = new PreVotes(nanos);
       this.seniority = new Seniority(nanos);
-      this.certificates = certificates;
-      this.secret = peers.secret();
-      this.dialer = dialer;
     }
 
     /** Call this before the node is initialized. */
@@ -98,105 +78,45 @@ public final class RaftTransport extends BoltRaftRpcFactory {
     }
   }
 
-  /** Timeouts of requests are up to this much late. */
-  private static final long TIMEOUT_TICK_MILLIS = 50;
-
-  static {
-    // Bolt's timer wakes every 10 ms, which is a quarter of an idle broker's CPU time. It has no
-    // setting (TimerHolder, seen in 1.6.12), and starts with the first request.
-    JRaftInternals.setTimeoutTick(TimeUnit.MILLISECONDS.toNanos(TIMEOUT_TICK_MILLIS));
-  }
-
   @Override
   public ConfigHelper<RpcClient> defaultJRaftClientConfigHelper(RpcOptions options) {
-    return options instanceof OfNode node
-        ? new ForNode(node)
-        : super.defaultJRaftClientConfigHelper(options);
+    return new NodeClient((OfNode) options);
   }
 
-  /** Takes the options of a node to {@link #createRpcClient}. */
-  private record ForNode(OfNode node) implements ConfigHelper<RpcClient> {
-
-    @Override
-    public void config(RpcClient client) {
-      node.connections.bolt.option(
-          BoltGenericOption.EXTENDED_NETTY_CHANNEL_HANDLER,
-          new Connecting(node.dialer, RaftTls.connecting(node.certificates), node.secret));
-    }
-  }
-
-  @Override
-  public void registerProtobufSerializer(String type, Object... args) {
-    if (type.equals(AppendEntriesRequest.class.getName())) {
-      // Its encoder writes what this serializer leaves out.
-      RaftFrames.ensure();
-      CustomSerializerManager.registerCustomSerializer(type, new SharedEntries());
-    } else {
-      super.registerProtobufSerializer(type, args);
-    }
-  }
-
+  /** JRaft passes only the helper, so that is the client itself. */
   @Override
   public RpcClient createRpcClient(ConfigHelper<RpcClient> helper) {
-    if (!(helper instanceof ForNode of)) {
-      return super.createRpcClient(helper);
-    }
-    var client = new NodeClient(of.node());
-    helper.config(client);
-    return client;
+    return (NodeClient) helper;
   }
 
-  /** The first handlers of each connection that a node opens. */
-  private record Connecting(
-      Dialer dialer, Optional<Supplier<ChannelHandler>> tls, ClusterSecret secret)
-      implements ExtendedNettyChannelHandler {
-    @Override
-    public List<ChannelHandler> frontChannelHandlers() {
-      // The dialer comes last on the way out, so that TLS checks the name of the peer.
-      var handlers = new ArrayList<ChannelHandler>(List.of(new Dialing(dialer)));
-      tls.map(Supplier::get).ifPresent(handlers::add);
-      if (secret.exists()) {
-        handlers.add(new RaftGate.Proving(secret));
-      }
-      return handlers;
-    }
-
-    @Override
-    public List<ChannelHandler> backChannelHandlers() {
-      return List.of();
-    }
+  @Override
+  public RpcServer createRpcServer(Endpoint address, ConfigHelper<RpcServer> helper) {
+    throw new UnsupportedOperationException("the groups of a process share a RaftServer");
   }
 
-  private static final class Dialing extends ChannelOutboundHandlerAdapter {
-    private final Dialer dialer;
-
-    Dialing(Dialer dialer) {
-      this.dialer = dialer;
-    }
-
-    @Override
-    public void connect(
-        ChannelHandlerContext context,
-        SocketAddress remote,
-        SocketAddress local,
-        ChannelPromise done) {
-      context.connect(dialer.route((InetSocketAddress) remote), local, done);
-      context.pipeline().remove(this);
-    }
-  }
+  /** {@link RaftFrames} knows the messages. */
+  @Override
+  public void registerProtobufSerializer(String type, Object... args) {}
 
   /** What a node sends with. JRaft's only blocking request is the ping with which it connects. */
-  private static final class NodeClient extends BoltRpcClient {
+  private static final class NodeClient implements RpcClient, ConfigHelper<RpcClient> {
 
     private final OfNode node;
     private final RaftMemory memory;
     private final HeartbeatPace pace;
 
     NodeClient(OfNode node) {
-      super(node.connections.bolt);
       this.node = node;
       this.memory = (RaftMemory) node.getRaftOptions();
       this.pace = new HeartbeatPace(node.getElectionTimeoutMs(), RaftTimers::after, node.nanos);
+    }
+
+    @Override
+    public void config(RpcClient client) {}
+
+    @Override
+    public boolean init(RpcOptions options) {
+      return true;
     }
 
     @Override
@@ -208,6 +128,10 @@ public final class RaftTransport extends BoltRaftRpcFactory {
     public boolean checkConnection(Endpoint to, boolean createIfAbsent) {
       return checkConnection(to);
     }
+
+    /** {@link PeerConnections} closes the unused ones. */
+    @Override
+    public void closeConnection(Endpoint to) {}
 
     /** JRaft's listener looks for the peer without its incarnation, and never finds it. */
     @Override
@@ -229,7 +153,7 @@ public final class RaftTransport extends BoltRaftRpcFactory {
       node.connections
           .to(to)
           .send(
-              node.sender.map(from -> withNote(request, from)).orElse(request),
+              (Message) node.sender.map(from -> withNote(request, from)).orElse(request),
               observed(request, done),
               Math.toIntExact(timeoutMillis));
     }
@@ -237,7 +161,6 @@ public final class RaftTransport extends BoltRaftRpcFactory {
     @Override
     public void shutdown() {
       node.connections.close();
-      super.shutdown();
     }
 
     /**
@@ -346,7 +269,7 @@ public final class RaftTransport extends BoltRaftRpcFactory {
         if (stored && node.isIdleAt.test(lastIndex)) {
           handle(result, failure);
         } else {
-          PeerConnection.later(done.executor(), () -> handle(result, failure));
+          PeerCalls.later(done.executor(), () -> handle(result, failure));
         }
       }
 

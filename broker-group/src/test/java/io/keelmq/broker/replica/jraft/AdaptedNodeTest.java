@@ -4,7 +4,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.alipay.remoting.TimerHolder;
 import com.alipay.sofa.jraft.FSMCaller;
 import com.alipay.sofa.jraft.JRaftUtils;
 import com.alipay.sofa.jraft.NodeManager;
@@ -71,7 +70,7 @@ class AdaptedNodeTest {
   }
 
   @Test
-  void anIdleGroupPostponesItsHeartbeatsAndTimeouts() throws Exception {
+  void anIdleGroupPostponesItsHeartbeats() throws Exception {
     long usualMillis = node("n1").getOptions().getElectionTimeoutMs() / 10;
 
     eventually()
@@ -80,9 +79,6 @@ class AdaptedNodeTest {
                 ((ScheduledFuture<?>) ofReplicator("heartbeatTimer"))
                         .getDelay(TimeUnit.MILLISECONDS)
                     > usualMillis);
-    assertEquals(
-        TimeUnit.MILLISECONDS.toNanos(50),
-        FieldUtils.readField(TimerHolder.getTimer(), "tickDuration", true));
   }
 
   @Test

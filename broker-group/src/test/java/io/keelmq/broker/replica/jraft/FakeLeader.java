@@ -3,16 +3,14 @@ package io.keelmq.broker.replica.jraft;
 import com.alipay.sofa.jraft.JRaftUtils;
 import com.alipay.sofa.jraft.entity.EnumOutter.EntryType;
 import com.alipay.sofa.jraft.entity.RaftOutter.EntryMeta;
-import com.alipay.sofa.jraft.option.RpcOptions;
-import com.alipay.sofa.jraft.rpc.RpcClient;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteResponse;
 import com.alipay.sofa.jraft.util.Endpoint;
-import com.alipay.sofa.jraft.util.RpcFactoryHelper;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.testing.Progress;
@@ -23,24 +21,24 @@ final class FakeLeader implements AutoCloseable {
 
   private static final int RPC_MILLIS = 30_000;
 
-  private final RpcClient client = RpcFactoryHelper.rpcFactory().createRpcClient();
+  private final TestLoop loop = new TestLoop();
   private final String group;
   private final String self;
   private final String follower;
   private final long term;
-  private final Endpoint endpoint;
+  private final PeerConnection connection;
 
   FakeLeader(String group, Member self, RaftReplica follower, long term) {
     this.group = group;
     this.self = self.raftAddress() + ":" + self.incarnation();
     this.follower = follower.status().peerId();
     this.term = term;
-    this.endpoint = JRaftUtils.getPeerId(this.follower).getEndpoint();
-    if (!client.init(new RpcOptions())) {
-      throw new IllegalStateException("no client");
-    }
+    Endpoint endpoint = JRaftUtils.getPeerId(this.follower).getEndpoint();
+    this.connection = loop.to(endpoint, System::nanoTime);
+    // Requests that wait for the first connection may change their order.
     Progress.untilTrue(
-        () -> client.checkConnection(endpoint, true), () -> "no connection to " + endpoint);
+        () -> ask(PeerCalls.PING, RPC_MILLIS).handle((answer, failure) -> failure == null).join(),
+        () -> "no connection to " + endpoint);
   }
 
   /**
@@ -87,7 +85,7 @@ final class FakeLeader implements AutoCloseable {
 
   private Object answer(int millis, long previous, long previousTerm, long... terms)
       throws Exception {
-    return client.invokeSync(endpoint, request(previous, previousTerm, terms), millis);
+    return ask(request(previous, previousTerm, terms), millis).get();
   }
 
   /** A request for a pre-vote, from a candidate whose log is longer than any other. */
@@ -104,32 +102,33 @@ final class FakeLeader implements AutoCloseable {
   }
 
   boolean isGranted(RequestVoteRequest request) throws Exception {
-    return ((RequestVoteResponse) client.invokeSync(endpoint, request, RPC_MILLIS)).getGranted();
+    return ((RequestVoteResponse) ask(request, RPC_MILLIS).get()).getGranted();
   }
 
   /** Sends entries and returns a future of the answer. */
-  CompletableFuture<Object> sendLater(long previous, long previousTerm, long... terms)
-      throws Exception {
-    var answer = new CompletableFuture<Object>();
-    client.invokeAsync(
-        endpoint,
-        request(previous, previousTerm, terms),
-        (response, failure) -> answer.complete(failure == null ? response : failure),
-        RPC_MILLIS);
-    return answer;
+  CompletableFuture<Object> sendLater(long previous, long previousTerm, long... terms) {
+    return ask(request(previous, previousTerm, terms), RPC_MILLIS)
+        .exceptionally(failure -> failure);
   }
 
   /** Sends this many probes without waiting for answers. */
-  void burst(int probes) throws Exception {
+  void burst(int probes) {
     AppendEntriesRequest probe = request(0, 0);
     for (int i = 0; i < probes; i++) {
-      client.invokeAsync(endpoint, probe, (answer, failure) -> {}, RPC_MILLIS);
+      ask(probe, RPC_MILLIS);
     }
+  }
+
+  private CompletableFuture<Object> ask(Message request, int millis) {
+    var reply = new PeerCalls.Reply();
+    connection.send(request, reply, millis);
+    return reply;
   }
 
   /** Closes the connection, as the end of the process would. */
   @Override
   public void close() {
-    client.shutdown();
+    connection.close();
+    loop.close();
   }
 }

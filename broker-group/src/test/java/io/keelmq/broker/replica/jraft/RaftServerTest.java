@@ -1,6 +1,9 @@
 package io.keelmq.broker.replica.jraft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.access.ClusterSecret;
 import io.keelmq.broker.memory.MemoryBudget;
@@ -11,16 +14,22 @@ import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.tls.Certificates;
 import io.keelmq.testing.FreePorts;
+import io.keelmq.testing.Progress;
+import io.keelmq.testing.RaftTestClient;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** The port for the other members of the group. */
@@ -60,6 +69,32 @@ class RaftServerTest {
     }
 
     assertEquals(0, left, "connections that outlived their server");
+  }
+
+  @Test
+  void leavesItsPortFreeAndNoThreadRunning() throws Exception {
+    RaftProperties.ensure();
+    Set<Thread> before = loopThreads();
+    var address = new HostPort("127.0.0.1", FreePorts.next());
+    PeerRequests group = requests("g0");
+    RaftServer server = RaftServer.join(address, Certificates.NONE, group);
+    assertTrue(RaftTestClient.isAnswered(address.toString(), PeerCalls.PING));
+    assertFalse(before.containsAll(loopThreads()));
+
+    server.leave(group);
+
+    try (var other = new ServerSocket(address.port(), 0, InetAddress.getByName(address.host()))) {
+      var refused =
+          assertThrows(IOException.class, () -> RaftServer.join(address, Certificates.NONE, group));
+      assertTrue(refused.getMessage().contains(":" + other.getLocalPort()), refused.getMessage());
+    }
+    Progress.until(RaftServerTest::loopThreads, before::containsAll);
+  }
+
+  private static Set<Thread> loopThreads() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .filter(thread -> thread.getName().startsWith("raft-loop"))
+        .collect(Collectors.toSet());
   }
 
   static PeerRequests requests(String group) {

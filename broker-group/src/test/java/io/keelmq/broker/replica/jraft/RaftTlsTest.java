@@ -145,6 +145,7 @@ class RaftTlsTest {
         new RaftTransport.OfNode(
             certificates, RaftServerTest.WITHOUT_USERS, Dialer.DIRECT, System::nanoTime);
     options.setRaftOptions(new RaftMemory(MemoryBudget.standard()));
+    options.connections.useLoopsOf(server);
     var transport = new RaftTransport();
     RpcClient client = transport.createRpcClient(transport.defaultJRaftClientConfigHelper(options));
     client.init(options);
