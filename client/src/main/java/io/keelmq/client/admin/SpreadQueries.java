@@ -9,6 +9,7 @@ import io.keelmq.client.read.OffsetCommits;
 import io.keelmq.client.route.Calls;
 import io.keelmq.client.route.ClientCore;
 import io.keelmq.common.Misses;
+import io.keelmq.common.ResourceNames;
 import io.keelmq.route.RouteTable;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AdminGrpc;
@@ -102,11 +103,15 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
 
   /** The groups that decide about a topic: each one for its dead letters, else the first. */
   private Collection<String> deciding(String topic) {
-    return routes()
-        .topic(topic)
-        .filter(layout -> layout.version() == 0)
-        .<Collection<String>>map(TopicLayout::groups)
-        .orElse(FIRST);
+    if (groups().equals(FIRST) || !topic.startsWith(ResourceNames.DEAD_LETTERS)) {
+      return FIRST;
+    }
+    try {
+      return core.topics().find(topic, timeout).groups();
+    } catch (RequestRejected e) {
+      // The first group has the settings of a topic without letters, and reports a wrong name.
+      return FIRST;
+    }
   }
 
   /** The answers by group. */

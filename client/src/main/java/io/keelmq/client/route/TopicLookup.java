@@ -135,17 +135,40 @@ public final class TopicLookup {
   }
 
   private CompletableFuture<TopicLayout> ask(String topic, String group, Duration timeout) {
-    // Without the name of a group: the first one knows all topics.
+    // A call without the name of a group goes to the first one, which has the catalogue.
+    CompletableFuture<TopicLayout> answer = ask(topic, "", group, timeout);
+    if (topic.startsWith(ResourceNames.DEAD_LETTERS) && routes.table().groups().size() > 1) {
+      // Each broker group creates its own part of such a topic, which is not in the catalogue.
+      for (BrokerGroupRoute route : routes.table().groups()) {
+        String other = route.getBrokerGroup();
+        if (routes.table().isLed(other)) {
+          answer =
+              answer.exceptionallyCompose(
+                  failure ->
+                      Failures.unwrap(failure).code() == Code.TOPIC_NOT_FOUND
+                          ? ask(topic, other, other, timeout)
+                          : CompletableFuture.failedFuture(failure));
+        }
+      }
+    }
+    return answer;
+  }
+
+  /**
+   * @param home the group of a topic whose description names none
+   */
+  private CompletableFuture<TopicLayout> ask(
+      String topic, String asked, String home, Duration timeout) {
     return calls
         .call(
             AdminGrpc.getDescribeTopicMethod(),
             DescribeTopicRequest.newBuilder().setTopic(topic).build(),
             Calls.Repeat.QUERY,
-            "",
+            asked,
             timeout)
         .thenApply(
             found -> {
-              TopicLayout layout = TopicLayout.of(found, group);
+              TopicLayout layout = TopicLayout.of(found, home);
               routes.hint(layout);
               return layout;
             });

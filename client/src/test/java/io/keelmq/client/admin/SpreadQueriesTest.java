@@ -1,10 +1,14 @@
 package io.keelmq.client.admin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.keelmq.client.KeelClient;
+import io.keelmq.client.RequestRejected;
 import io.keelmq.client.testing.FakeGroup;
+import io.keelmq.client.testing.MovingTopic;
 import io.keelmq.route.TopicLayout;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
@@ -22,6 +26,20 @@ class SpreadQueriesTest {
 
     assertEquals(
         Map.of("", Map.of(0, 7L)), SpreadQueries.byGroup(layout, List.of(""), Map.of(0, 7L)));
+  }
+
+  @Test
+  void findsDeadLettersInASecondBrokerGroupBeforeTheRoutesShowThem() throws IOException {
+    try (var cluster = new MovingTopic(2, TopicType.NORMAL);
+        var client = KeelClient.connect(cluster.nameServer.address())) {
+      cluster.groups.get(1).log.createTopic("%DLQ%billing", 1);
+
+      assertEquals(1, client.admin().describeTopic("%DLQ%billing").getTopic().getQueues());
+      assertEquals(
+          Code.TOPIC_NOT_FOUND,
+          assertThrows(RequestRejected.class, () -> client.admin().describeTopic("%DLQ%other"))
+              .code());
+    }
   }
 
   /** The fake does not know ListConsumers. */
