@@ -92,7 +92,7 @@ final class RaftSocket extends NioSocketChannel {
         return;
       }
       // The whole frame stays in memory until its last byte is written.
-      long bytes = frame.capacity() + QUEUED_FRAME_BYTES;
+      long bytes = (long) frame.capacity() + QUEUED_FRAME_BYTES;
       unsentBytes += bytes;
       if (unsentBytes <= MOST_UNSENT_BYTES && writeLater(frame, bytes)) {
         return;

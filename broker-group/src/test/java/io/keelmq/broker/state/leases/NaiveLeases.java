@@ -303,6 +303,7 @@ final class NaiveLeases {
       }
       case DEAD_LETTER -> doom(chosen, batch, hash);
       case DISOWN -> throw new AssertionError("judged above");
+      case KIND_UNSPECIFIED, UNRECOGNIZED -> throw new AssertionError("no entry has this kind");
       case SUSPEND -> throw new AssertionError("LiteModelTest has this kind");
       case ABANDON, CRASH -> throw new AssertionError("UnansweredTest has this kind");
       case EXTEND -> {

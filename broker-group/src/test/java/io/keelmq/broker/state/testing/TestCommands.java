@@ -1,7 +1,5 @@
 package io.keelmq.broker.state.testing;
 
-import static io.keelmq.broker.state.model.Commands.of;
-
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.state.model.BodyAddress;
@@ -138,7 +136,7 @@ public final class TestCommands {
 
   /** A send for a log, which ignores the positions that the runs have. */
   public static LogCommand sendMessages(SendMessages dedup, List<Run> runs) {
-    return of(dedup.toBuilder().addAllRuns(runs.stream().map(Run::header).toList()));
+    return Commands.of(dedup.toBuilder().addAllRuns(runs.stream().map(Run::header).toList()));
   }
 
   public static SendMessages producerSequence(String producerId, long epoch, long sequence) {
@@ -282,7 +280,7 @@ public final class TestCommands {
     if (liteExpiryMillis != 0) {
       log.setLiteExpiryMillis(liteExpiryMillis);
     }
-    return of(log);
+    return Commands.of(log);
   }
 
   public static LogCommand alterTopic(String topic, TopicType type) {
@@ -350,7 +348,7 @@ public final class TestCommands {
     deduplication.map(Deduplication::code).ifPresent(request::setDeduplicationValue);
     type.map(TopicType::code).ifPresent(request::setTypeValue);
     liteExpiryMillis.ifPresent(request::setLiteExpiryMillis);
-    return of(ReplyMapper.alteration(request.build()));
+    return Commands.of(ReplyMapper.alteration(request.build()));
   }
 
   public static LogCommand alterConsumerGroup(String consumerGroup, long filterKeepMillis) {
@@ -382,7 +380,7 @@ public final class TestCommands {
     maxAttempts.ifPresent(log::setMaxAttempts);
     retryDelaysMillis.ifPresent(log::addAllRetryDelaysMillis);
     lite.map(LiteBinding::toProto).ifPresent(log::setLite);
-    return of(log);
+    return Commands.of(log);
   }
 
   public static Guarded guard(long nextId, String topic, String consumerGroup) {
@@ -394,7 +392,7 @@ public final class TestCommands {
   }
 
   public static LogCommand guarded(Guarded guard, LogCommand change) {
-    return of(guard.toBuilder().setChange(change));
+    return Commands.of(guard.toBuilder().setChange(change));
   }
 
   public static StoredMessageId storedId(
@@ -455,17 +453,17 @@ public final class TestCommands {
             .setClientId(clientId)
             .setMessageId(messageId);
     position.ifPresent(log::setPosition);
-    return of(log);
+    return Commands.of(log);
   }
 
   public static LogCommand deleteTopic(String topic) {
-    return of(DeleteTopic.newBuilder().setTopic(topic));
+    return Commands.of(DeleteTopic.newBuilder().setTopic(topic));
   }
 
   public static LogCommand deleteTopic(String topic, OptionalLong catalogueVersion) {
     var log = DeleteTopic.newBuilder().setTopic(topic);
     catalogueVersion.ifPresent(log::setCatalogueVersion);
-    return of(log);
+    return Commands.of(log);
   }
 
   public static LogCommand placeTopic(
@@ -489,7 +487,7 @@ public final class TestCommands {
             .setDeduplicationValue(deduplication.code())
             .addAllGrowths(growths.stream().map(Growth::toProto).toList());
     replaces.ifPresent(log::setReplaces);
-    return of(log);
+    return Commands.of(log);
   }
 
   public static LogCommand placeTopic(
@@ -507,15 +505,15 @@ public final class TestCommands {
             .setRetentionMillis(retentionMillis)
             .setRetentionBytes(retentionBytes);
     replaces.ifPresent(log::setReplaces);
-    return of(log);
+    return Commands.of(log);
   }
 
   public static LogCommand putBrokerGroups(List<String> names, int self) {
-    return of(PutBrokerGroups.newBuilder().addAllBrokerGroups(names).setSelf(self));
+    return Commands.of(PutBrokerGroups.newBuilder().addAllBrokerGroups(names).setSelf(self));
   }
 
   public static LogCommand catalogueFollowed(long version) {
-    return of(CatalogueFollowed.newBuilder().setVersion(version));
+    return Commands.of(CatalogueFollowed.newBuilder().setVersion(version));
   }
 
   public static LimitValue limitValue(String name, long value) {
@@ -523,27 +521,28 @@ public final class TestCommands {
   }
 
   public static LogCommand setLimits(List<LimitValue> limits) {
-    return of(SetLimits.newBuilder().addAllLimits(limits));
+    return Commands.of(SetLimits.newBuilder().addAllLimits(limits));
   }
 
   public static LogCommand setLimits(String name, long value) {
-    return of(
+    return Commands.of(
         SetLimits.newBuilder().addLimits(LimitValue.newBuilder().setName(name).setValue(value)));
   }
 
   public static LogCommand drainBrokerGroup(String brokerGroup, boolean drained) {
-    return of(DrainBrokerGroup.newBuilder().setBrokerGroup(brokerGroup).setDrained(drained));
+    return Commands.of(
+        DrainBrokerGroup.newBuilder().setBrokerGroup(brokerGroup).setDrained(drained));
   }
 
   public static LogCommand removeBrokerGroup(String brokerGroup, long checkedVersion) {
-    return of(
+    return Commands.of(
         RemoveBrokerGroup.newBuilder()
             .setBrokerGroup(brokerGroup)
             .setCheckedVersion(checkedVersion));
   }
 
   public static LogCommand putAccess(long readVersion, String name, ByteBuffer value) {
-    return of(
+    return Commands.of(
         PutAccess.newBuilder()
             .setReadVersion(readVersion)
             .setName(name)
@@ -551,7 +550,7 @@ public final class TestCommands {
   }
 
   public static LogCommand earlierQueuesConsumed(Subscription at, int generation) {
-    return of(
+    return Commands.of(
         EarlierQueuesConsumed.newBuilder()
             .setTopicId(at.topicId())
             .setConsumerGroupId(at.groupId())
@@ -560,7 +559,7 @@ public final class TestCommands {
   }
 
   public static LogCommand awaitMessageGroups(Subscription at, int generation, List<Long> hashes) {
-    return of(
+    return Commands.of(
         AwaitMessageGroups.newBuilder()
             .setTopicId(at.topicId())
             .setConsumerGroupId(at.groupId())
@@ -571,7 +570,7 @@ public final class TestCommands {
 
   public static LogCommand inheritSubscription(
       long topicId, String consumerGroup, ConsumptionKind kind, int startQueues) {
-    return of(
+    return Commands.of(
         InheritSubscription.newBuilder()
             .setTopicId(topicId)
             .setConsumerGroup(consumerGroup)
@@ -581,7 +580,7 @@ public final class TestCommands {
 
   public static LogCommand inheritSubscription(
       long topicId, String consumerGroup, ConsumptionKind kind, int startQueues, long startMillis) {
-    return of(
+    return Commands.of(
         InheritSubscription.newBuilder()
             .setTopicId(topicId)
             .setConsumerGroup(consumerGroup)
@@ -591,31 +590,31 @@ public final class TestCommands {
   }
 
   public static LogCommand subscriptionsInherited(long topicId, long version) {
-    return of(SubscriptionsInherited.newBuilder().setTopicId(topicId).setVersion(version));
+    return Commands.of(SubscriptionsInherited.newBuilder().setTopicId(topicId).setVersion(version));
   }
 
   public static LogCommand adoptMessageIds(String topic, List<StoredMessageId> ids) {
-    return of(AdoptMessageIds.newBuilder().setTopic(topic).addAllIds(ids));
+    return Commands.of(AdoptMessageIds.newBuilder().setTopic(topic).addAllIds(ids));
   }
 
   public static LogCommand createConsumerGroup(String consumerGroup, ConsumptionKind kind) {
-    return of(ConsumerGroupSettings.of(kind).toProto(consumerGroup));
+    return Commands.of(ConsumerGroupSettings.of(kind).toProto(consumerGroup));
   }
 
   public static LogCommand createConsumerGroup(
       String consumerGroup, ConsumerGroupSettings settings) {
-    return of(settings.toProto(consumerGroup));
+    return Commands.of(settings.toProto(consumerGroup));
   }
 
   public static LogCommand deleteConsumerGroup(String consumerGroup) {
-    return of(DeleteConsumerGroup.newBuilder().setConsumerGroup(consumerGroup));
+    return Commands.of(DeleteConsumerGroup.newBuilder().setConsumerGroup(consumerGroup));
   }
 
   public static LogCommand deleteConsumerGroup(
       String consumerGroup, OptionalLong catalogueVersion) {
     var log = DeleteConsumerGroup.newBuilder().setConsumerGroup(consumerGroup);
     catalogueVersion.ifPresent(log::setCatalogueVersion);
-    return of(log);
+    return Commands.of(log);
   }
 
   public static LogQueueOffset queueOffset(int queue, long offset) {
@@ -624,7 +623,7 @@ public final class TestCommands {
 
   public static LogCommand commitOffsets(
       String consumerGroup, String topic, long epoch, List<LogQueueOffset> offsets) {
-    return of(
+    return Commands.of(
         CommitOffsets.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -646,13 +645,13 @@ public final class TestCommands {
   }
 
   public static LogCommand startOffsets(String consumerGroup, String topic, int queue) {
-    return of(
+    return Commands.of(
         StartOffsets.newBuilder().setConsumerGroup(consumerGroup).setTopic(topic).setQueue(queue));
   }
 
   public static LogCommand notePull(
       String consumerGroup, String topic, int queue, long offset, long epoch) {
-    return of(
+    return Commands.of(
         NotePull.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -663,7 +662,7 @@ public final class TestCommands {
 
   public static LogCommand importOffsets(
       String consumerGroup, String topic, List<LogQueueOffset> offsets) {
-    return of(
+    return Commands.of(
         ImportOffsets.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -672,7 +671,7 @@ public final class TestCommands {
 
   public static LogCommand importRetries(
       String consumerGroup, String topic, int queue, List<ImportRetries.Retry> retries) {
-    return of(
+    return Commands.of(
         ImportRetries.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -692,7 +691,7 @@ public final class TestCommands {
 
   public static LogCommand setOffsets(
       String consumerGroup, String topic, List<SetOffsets.Commit> commits) {
-    return of(
+    return Commands.of(
         SetOffsets.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -740,17 +739,17 @@ public final class TestCommands {
             .setOffset(offset)
             .setReconsumeTimes(reconsumeTimes);
     delayMillis.ifPresent(log::setDelayMillis);
-    return of(log);
+    return Commands.of(log);
   }
 
   public static LogCommand openGroupTopic(String consumerGroup, boolean deadLetters) {
-    return of(
+    return Commands.of(
         OpenGroupTopic.newBuilder().setConsumerGroup(consumerGroup).setDeadLetters(deadLetters));
   }
 
   public static LogCommand convertConsumerGroup(
       String consumerGroup, ConsumerGroupSettings settings, List<String> topics) {
-    return of(
+    return Commands.of(
         ConvertConsumerGroup.newBuilder()
             .setTo(settings.toProto(consumerGroup))
             .addAllTopics(topics));
@@ -758,7 +757,7 @@ public final class TestCommands {
 
   public static LogCommand seekOffsets(
       String consumerGroup, String topic, List<LogQueueOffset> offsets) {
-    return of(
+    return Commands.of(
         SeekOffsets.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -766,11 +765,11 @@ public final class TestCommands {
   }
 
   public static LogCommand subscribeGroup(String consumerGroup, String topic) {
-    return of(SubscribeGroup.newBuilder().setConsumerGroup(consumerGroup).setTopic(topic));
+    return Commands.of(SubscribeGroup.newBuilder().setConsumerGroup(consumerGroup).setTopic(topic));
   }
 
   public static LogCommand startSubscription(String consumerGroup, String topic, long startMillis) {
-    return of(
+    return Commands.of(
         StartSubscription.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -785,19 +784,21 @@ public final class TestCommands {
             .setTopic(topic)
             .setStartMillis(startMillis);
     youngMillis.ifPresent(log::setYoungMillis);
-    return of(log);
+    return Commands.of(log);
   }
 
   public static LogCommand subscriptionAnnounced(long topicId, long groupId) {
-    return of(SubscriptionAnnounced.newBuilder().setTopicId(topicId).setConsumerGroupId(groupId));
+    return Commands.of(
+        SubscriptionAnnounced.newBuilder().setTopicId(topicId).setConsumerGroupId(groupId));
   }
 
   public static LogCommand endSubscription(String consumerGroup, String topic) {
-    return of(EndSubscription.newBuilder().setConsumerGroup(consumerGroup).setTopic(topic));
+    return Commands.of(
+        EndSubscription.newBuilder().setConsumerGroup(consumerGroup).setTopic(topic));
   }
 
   public static LogCommand putDeadLetterSettings(DeadLetterSettings settings) {
-    return of(settings.toProto());
+    return Commands.of(settings.toProto());
   }
 
   public static Waits waits(long messageGroupHash, OffsetSet offsets, List<Integer> filters) {
@@ -839,7 +840,7 @@ public final class TestCommands {
       List<String> removed,
       boolean restores,
       LiteStart start) {
-    return of(
+    return Commands.of(
         SubscribeNames.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -861,7 +862,7 @@ public final class TestCommands {
       List<GrantLeases.Grant> grants,
       int judgedUpTo,
       boolean prefetched) {
-    return of(
+    return Commands.of(
         GrantLeases.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -885,7 +886,7 @@ public final class TestCommands {
       long invisibleMillis,
       List<GrantLeases.Grant> grants,
       int judgedUpTo) {
-    return of(
+    return Commands.of(
         GrantLeases.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -907,7 +908,7 @@ public final class TestCommands {
       String attemptId,
       long invisibleMillis,
       List<GrantLeases.Grant> grants) {
-    return of(
+    return Commands.of(
         GrantLeases.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -925,7 +926,7 @@ public final class TestCommands {
       List<FilterText> joined,
       List<Integer> left,
       List<Integer> expired) {
-    return of(
+    return Commands.of(
         UpdateFilters.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -950,7 +951,7 @@ public final class TestCommands {
       int queue,
       int generation,
       List<SettleLeases.Settlement> settlements) {
-    return of(
+    return Commands.of(
         SettleLeases.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -961,7 +962,7 @@ public final class TestCommands {
 
   public static LogCommand finishDeadLetters(
       String consumerGroup, int queue, List<Candidates> letters, boolean redeliver) {
-    return of(
+    return Commands.of(
         FinishDeadLetters.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setQueue(queue)
@@ -970,20 +971,22 @@ public final class TestCommands {
   }
 
   public static LogCommand assignPops(String consumerGroup) {
-    return of(AssignPops.newBuilder().setConsumerGroup(consumerGroup));
+    return Commands.of(AssignPops.newBuilder().setConsumerGroup(consumerGroup));
   }
 
   public static LogCommand bindNamespace(String topic, String namespace, boolean bound) {
-    return of(BindNamespace.newBuilder().setTopic(topic).setNamespace(namespace).setBound(bound));
+    return Commands.of(
+        BindNamespace.newBuilder().setTopic(topic).setNamespace(namespace).setBound(bound));
   }
 
   public static LogCommand pauseConsumerGroup(String consumerGroup, boolean paused) {
-    return of(PauseConsumerGroup.newBuilder().setConsumerGroup(consumerGroup).setPaused(paused));
+    return Commands.of(
+        PauseConsumerGroup.newBuilder().setConsumerGroup(consumerGroup).setPaused(paused));
   }
 
   public static LogCommand pauseConsumerGroup(
       String consumerGroup, boolean paused, boolean ofUpdate) {
-    return of(
+    return Commands.of(
         PauseConsumerGroup.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setPaused(paused)
@@ -991,16 +994,16 @@ public final class TestCommands {
   }
 
   public static LogCommand recallMessage(String topic, HeldId held) {
-    return of(RecallMessage.newBuilder().setTopic(topic).setHeld(held.toProto()));
+    return Commands.of(RecallMessage.newBuilder().setTopic(topic).setHeld(held.toProto()));
   }
 
   public static LogCommand endTransaction(String topic, HeldId held, boolean commit) {
-    return of(
+    return Commands.of(
         EndTransaction.newBuilder().setTopic(topic).setHeld(held.toProto()).setCommit(commit));
   }
 
   public static LogCommand markRetries(String consumerGroup, List<Long> offsets, boolean consumed) {
-    return of(
+    return Commands.of(
         MarkRetries.newBuilder()
             .setConsumerGroup(consumerGroup)
             .addAllOffsets(offsets)
@@ -1009,7 +1012,7 @@ public final class TestCommands {
 
   public static LogCommand setMemberFilters(
       String consumerGroup, String topic, List<FilterText> filters) {
-    return of(
+    return Commands.of(
         SetMemberFilters.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
@@ -1018,7 +1021,7 @@ public final class TestCommands {
 
   public static LogCommand handOver(
       String consumerGroup, long topicId, int queue, List<Long> offsets, String obstacle) {
-    return of(
+    return Commands.of(
         HandOver.newBuilder()
             .setConsumerGroup(consumerGroup)
             .setTopicId(topicId)
@@ -1028,7 +1031,7 @@ public final class TestCommands {
   }
 
   public static LogCommand heldForwarded(long topicId, List<HeldId> held) {
-    return of(
+    return Commands.of(
         HeldForwarded.newBuilder()
             .setTopicId(topicId)
             .addAllHeld(held.stream().map(HeldId::toProto).toList()));
@@ -1043,25 +1046,26 @@ public final class TestCommands {
   }
 
   public static LogCommand heardChecks(List<HeardCheck> checks) {
-    return of(HeardChecks.newBuilder().addAllChecks(checks));
+    return Commands.of(HeardChecks.newBuilder().addAllChecks(checks));
   }
 
   public static LogCommand advanceTime() {
-    return of(AdvanceTime.getDefaultInstance());
+    return Commands.of(AdvanceTime.getDefaultInstance());
   }
 
   public static LogCommand followClocks(long version, long millis, OptionalLong downSinceMillis) {
     var log = FollowClocks.newBuilder().setVersion(version).setMillis(millis);
     downSinceMillis.ifPresent(log::setDownSinceMillis);
-    return of(log);
+    return Commands.of(log);
   }
 
   public static LogCommand confirmTime() {
-    return of(ConfirmTime.getDefaultInstance());
+    return Commands.of(ConfirmTime.getDefaultInstance());
   }
 
   public static LogCommand raiseLevel(int level, String softwareVersion) {
-    return of(RaiseFeatureLevel.newBuilder().setLevel(level).setSoftwareVersion(softwareVersion));
+    return Commands.of(
+        RaiseFeatureLevel.newBuilder().setLevel(level).setSoftwareVersion(softwareVersion));
   }
 
   public static RunKey runKey(long topicId, int queue, long firstOffset) {
@@ -1077,7 +1081,7 @@ public final class TestCommands {
   }
 
   public static LogCommand relocateBodies(List<RelocatedBody> bodies) {
-    return of(RelocateBodies.newBuilder().addAllBodies(bodies));
+    return Commands.of(RelocateBodies.newBuilder().addAllBodies(bodies));
   }
 
   public static Trim bySize(long retentionBytes) {
@@ -1102,7 +1106,7 @@ public final class TestCommands {
   }
 
   public static LogCommand trimQueues(List<Trim> trims) {
-    return of(TrimQueues.newBuilder().addAllTrims(trims));
+    return Commands.of(TrimQueues.newBuilder().addAllTrims(trims));
   }
 
   public static RecordMembers.Founder founder(
@@ -1116,12 +1120,12 @@ public final class TestCommands {
   }
 
   public static LogCommand recordMembers(List<RecordMembers.Founder> founders) {
-    return of(RecordMembers.newBuilder().addAllFounders(founders));
+    return Commands.of(RecordMembers.newBuilder().addAllFounders(founders));
   }
 
   public static LogCommand joinReplica(
       String node, String raftAddress, String clientAddress, long bootId) {
-    return of(
+    return Commands.of(
         JoinReplica.newBuilder()
             .setNode(node)
             .setRaftAddress(raftAddress)
@@ -1131,7 +1135,7 @@ public final class TestCommands {
 
   public static LogCommand announceReplica(
       String node, String raftAddress, String clientAddress, boolean staysLearner) {
-    return of(
+    return Commands.of(
         AnnounceReplica.newBuilder()
             .setNode(node)
             .setRaftAddress(raftAddress)
@@ -1140,22 +1144,22 @@ public final class TestCommands {
   }
 
   public static LogCommand promoteReplica(String node) {
-    return of(PromoteReplica.newBuilder().setNode(node));
+    return Commands.of(PromoteReplica.newBuilder().setNode(node));
   }
 
   public static LogCommand demoteReplica(String node) {
-    return of(DemoteReplica.newBuilder().setNode(node));
+    return Commands.of(DemoteReplica.newBuilder().setNode(node));
   }
 
   public static LogCommand retireReplica(String node) {
-    return of(RetireReplica.newBuilder().setNode(node));
+    return Commands.of(RetireReplica.newBuilder().setNode(node));
   }
 
   public static LogCommand replicaVotes(String node, int incarnation) {
-    return of(ReplicaVotes.newBuilder().setNode(node).setIncarnation(incarnation));
+    return Commands.of(ReplicaVotes.newBuilder().setNode(node).setIncarnation(incarnation));
   }
 
   public static LogCommand replicaLeft(String node, int incarnation) {
-    return of(ReplicaLeft.newBuilder().setNode(node).setIncarnation(incarnation));
+    return Commands.of(ReplicaLeft.newBuilder().setNode(node).setIncarnation(incarnation));
   }
 }

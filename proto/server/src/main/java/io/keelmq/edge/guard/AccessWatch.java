@@ -84,7 +84,7 @@ public final class AccessWatch implements AutoCloseable {
             .build();
     StreamObserver<AccessList> lists =
         Observers.of(
-            received::accept,
+            received,
             failure -> {
               LOG.debug("no users from {}: {}", broker, failure.getMessage());
               channel.shutdownNow();
