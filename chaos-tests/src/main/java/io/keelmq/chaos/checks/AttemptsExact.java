@@ -3,10 +3,9 @@ package io.keelmq.chaos.checks;
 import io.keelmq.chaos.checks.Event.LeaseName;
 import io.keelmq.chaos.checks.Event.Outcome;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 
 /**
  * Attempt numbers begin at 1 and rise by one with each delivery. A message that was released
@@ -17,20 +16,17 @@ import java.util.concurrent.TimeUnit;
  * it is unknown whether the message was processed (its consumer closed or was killed, or brokers
  * were being killed), both numbers are correct.
  */
-public final class AttemptsExact implements LeaseCheck {
+public final class AttemptsExact extends LeaseCheck {
 
   private final Timeline timeline;
   private final Map<Integer, Long> lastLeft = new HashMap<>();
-  private final Set<Integer> renewing = new HashSet<>();
+  private final IntPredicate renews;
   private long unseen;
 
-  AttemptsExact(Timeline timeline) {
+  AttemptsExact(Timeline timeline, IntPredicate renews) {
+    super("attempts rise by one with each delivery");
     this.timeline = timeline;
-  }
-
-  @Override
-  public String promise() {
-    return "attempts rise by one with each delivery";
+    this.renews = renews;
   }
 
   /** Attempts that no consumer handed out. */
@@ -39,14 +35,7 @@ public final class AttemptsExact implements LeaseCheck {
   }
 
   @Override
-  public void joins(Event.Joins event) {
-    if (event.renews()) {
-      renewing.add(event.consumer());
-    }
-  }
-
-  @Override
-  public void left(Event.Leaves event, MessageState messageState, Findings findings) {
+  void left(Event.Leaves event, MessageState messageState) {
     lastLeft.put(messageState.group.group(), event.nanos());
   }
 
@@ -56,13 +45,12 @@ public final class AttemptsExact implements LeaseCheck {
   }
 
   @Override
-  public void beforeTook(
-      Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
+  void beforeTook(Event.Took took, MessageState messageState, LeaseName done) {
     if (done != null || messageState.isStale(took)) {
       return;
     }
     if (took.attempt() > messageState.group.maxAttempts()) {
-      findings.add(
+      report(
           "more than the " + messageState.group.maxAttempts() + " attempts of its group: " + took);
     }
     long lowest = messageState.attempt + 1L;
@@ -72,7 +60,7 @@ public final class AttemptsExact implements LeaseCheck {
       highest = mustBeTheSame(messageState) ? messageState.attempt : highest;
     }
     if (took.attempt() < lowest) {
-      findings.add("attempt %d, expected %d: %s".formatted(took.attempt(), lowest, took));
+      report("attempt %d, expected %d: %s".formatted(took.attempt(), lowest, took));
     } else if (took.attempt() > highest) {
       long since =
           messageState.deliveries > 0 ? messageState.grantedNanos : messageState.visibleNanos;
@@ -86,7 +74,7 @@ public final class AttemptsExact implements LeaseCheck {
       if (died || ranOut(took, messageState, took.attempt() - highest)) {
         unseen += took.attempt() - highest;
       } else {
-        findings.add(
+        report(
             "attempt %d, expected %d, and no consumer or leader died meanwhile: %s"
                 .formatted(took.attempt(), highest, took));
       }
@@ -116,7 +104,7 @@ public final class AttemptsExact implements LeaseCheck {
     // Log time runs at most a tenth faster.
     long leasesNanos =
         TimeUnit.MILLISECONDS.toNanos(messageState.group.leaseMillis()) * attempts * 9 / 10;
-    return !renewing.contains(took.consumer()) && took.nanos() - sinceNanos >= leasesNanos;
+    return !renews.test(took.consumer()) && took.nanos() - sinceNanos >= leasesNanos;
   }
 
   private boolean mayBeTheSame(Event.Took took, MessageState messageState) {

@@ -7,18 +7,19 @@ package io.keelmq.chaos.checks;
  * #replicaBegins}, its messages with rising offsets within a queue, {@link #replicaEnds}; then
  * {@link #end}. The {@link Ledger} contains the whole history before the first replica begins.
  */
-public interface Check {
+public abstract class Check extends Promise {
 
-  /** A short description of the promise. */
-  String promise();
+  Check(String promise) {
+    super(promise);
+  }
 
-  default void event(Event event, Findings findings) {}
+  void event(Event event) {}
 
-  default void replicaBegins(String replica) {}
+  void replicaBegins(String replica) {}
 
-  default void stored(Stored message, Findings findings) {}
+  void stored(Stored message) {}
 
-  default void replicaEnds(String replica, Findings findings) {}
+  void replicaEnds(String replica) {}
 
-  default void end(Findings findings) {}
+  void end() {}
 }

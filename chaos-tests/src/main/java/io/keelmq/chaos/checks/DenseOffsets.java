@@ -4,27 +4,26 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** The offsets of every queue are 0, 1, 2, .. on every replica, up to the same end. */
-public final class DenseOffsets implements Check {
+public final class DenseOffsets extends Check {
 
   private final Map<Integer, Long> ends = new TreeMap<>();
   private Map<Integer, Long> endsOfFirst;
   private String first;
 
-  @Override
-  public String promise() {
-    return "offsets have no gaps, and end at the same offset on all replicas";
+  DenseOffsets() {
+    super("offsets have no gaps, and end at the same offset on all replicas");
   }
 
   @Override
-  public void replicaBegins(String replica) {
+  void replicaBegins(String replica) {
     ends.clear();
   }
 
   @Override
-  public void stored(Stored message, Findings findings) {
+  void stored(Stored message) {
     long expected = ends.getOrDefault(message.queue(), 0L);
     if (message.offset() != expected) {
-      findings.add(
+      report(
           "replica %s queue %d: offset %d, expected %d"
               .formatted(message.replica(), message.queue(), message.offset(), expected));
     }
@@ -32,12 +31,12 @@ public final class DenseOffsets implements Check {
   }
 
   @Override
-  public void replicaEnds(String replica, Findings findings) {
+  void replicaEnds(String replica) {
     if (endsOfFirst == null) {
       first = replica;
       endsOfFirst = new TreeMap<>(ends);
     } else if (!endsOfFirst.equals(ends)) {
-      findings.add(
+      report(
           "queues end at %s on replica %s and at %s on replica %s"
               .formatted(endsOfFirst, first, ends, replica));
     }

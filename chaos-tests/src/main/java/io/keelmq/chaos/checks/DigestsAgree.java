@@ -10,24 +10,19 @@ import java.util.Set;
  * index with a digest of every replica. The row checksums at the same entry are also equal; not all
  * replicas take them at the same entries while they start and catch up.
  */
-public final class DigestsAgree implements Check {
+public final class DigestsAgree extends Check {
 
   private final int replicas;
   private final Map<Long, String> digests = new HashMap<>();
   private final Map<Long, String> sums = new HashMap<>();
   private final Map<Long, Set<String>> spokenFor = new HashMap<>();
-  private final Findings disagreements = new Findings();
 
   /** The most digests that one replica may report; more indicates a leak. */
   private static final int MAX_DIGESTS = 100_000;
 
   public DigestsAgree(int replicas) {
+    super("replicas have the same state digest at the same log index");
     this.replicas = replicas;
-  }
-
-  @Override
-  public String promise() {
-    return "replicas have the same state digest at the same log index";
   }
 
   public void digest(String replica, long index, String digest) {
@@ -37,7 +32,7 @@ public final class DigestsAgree implements Check {
     String first = digests.putIfAbsent(index, digest);
     spokenFor.computeIfAbsent(index, key -> new HashSet<>()).add(replica);
     if (first != null && !first.equals(digest)) {
-      disagreements.add(
+      report(
           "index %d: replica %s has %s, another had %s".formatted(index, replica, digest, first));
     }
   }
@@ -49,17 +44,17 @@ public final class DigestsAgree implements Check {
     }
     String first = sums.putIfAbsent(index, sum);
     if (first != null && !first.equals(sum)) {
-      disagreements.add(
+      report(
           "rows after entry %d: replica %s has %s, another had %s"
               .formatted(index, replica, sum, first));
     }
   }
 
   @Override
-  public void end(Findings findings) {
-    disagreements.examples().forEach(findings::add);
+  public void end() {
+
     if (spokenFor.values().stream().noneMatch(who -> who.size() == replicas)) {
-      findings.add("no log index for which all " + replicas + " replicas have a digest");
+      report("no log index for which all " + replicas + " replicas have a digest");
     }
   }
 }

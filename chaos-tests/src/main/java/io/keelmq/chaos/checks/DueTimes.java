@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  * #LATE_MILLIS} later, not counting pauses. A recalled message is never delivered, and every other
  * one is on every replica. {@link NoDuplicate} checks that there is only one copy.
  */
-public final class DueTimes implements Check {
+public final class DueTimes extends Check {
 
   static final long LATE_MILLIS = 1_000;
 
@@ -49,14 +49,10 @@ public final class DueTimes implements Check {
    * @param toleranceMillis how much later they may be in addition
    */
   public DueTimes(Timeline timeline, Ledger ledger, long toleranceMillis) {
+    super("delayed messages are never early, at most 1 s late, and not delivered if recalled");
     this.lateMillis = LATE_MILLIS + toleranceMillis;
     this.timeline = timeline;
     this.ledger = ledger;
-  }
-
-  @Override
-  public String promise() {
-    return "delayed messages are never early, at most 1 s late, and not delivered if recalled";
   }
 
   public long seen() {
@@ -78,7 +74,7 @@ public final class DueTimes implements Check {
   }
 
   @Override
-  public void event(Event event, Findings findings) {
+  void event(Event event) {
     if (event instanceof Event.Waits waits && waits.dueMillis() != 0) {
       timers.put(
           LogCatalog.name(waits.producer(), waits.seq()),
@@ -91,12 +87,12 @@ public final class DueTimes implements Check {
     } else if (event instanceof Event.Delivered delivered) {
       Timer timer = timer(delivered);
       if (timer != null) {
-        sees(timer, delivered, true, findings);
+        sees(timer, delivered, true);
       }
     } else if (event instanceof Event.Took took) {
       Timer timer = timers.get(LogCatalog.name(took.producer(), took.seq()));
       if (timer != null) {
-        sees(timer, took, false, findings);
+        sees(timer, took, false);
       }
     } else if (event instanceof Event.Decides decides && timer(decides) != null) {
       timer(decides).recallMayHold |= decides.decision() == Decision.RECALL;
@@ -106,31 +102,31 @@ public final class DueTimes implements Check {
   }
 
   @Override
-  public void replicaBegins(String replica) {
+  void replicaBegins(String replica) {
     present.clear();
   }
 
   @Override
-  public void stored(Stored message, Findings findings) {
+  void stored(Stored message) {
     Timer timer =
         message.intact() ? timers.get(LogCatalog.name(message.producer(), message.seq())) : null;
     if (timer != null) {
       present.set(message.producer(), message.seq());
       if (timer.recalled) {
-        findings.add("recalled, but stored: " + message);
+        report("recalled, but stored: " + message);
       }
     }
   }
 
   @Override
-  public void replicaEnds(String replica, Findings findings) {
+  void replicaEnds(String replica) {
     for (Timer timer : timers.values()) {
       boolean owed =
           ledger.contains(timer.producer, timer.seq)
               && ledger.state(timer.producer, timer.seq) == Ledger.HELD
               && !timer.recallMayHold;
       if (owed && !present.get(timer.producer, timer.seq)) {
-        findings.add(
+        report(
             "producer %d seq %d was acknowledged for %d; replica %s does not have it"
                 .formatted(timer.producer, timer.seq, timer.dueMillis, replica));
       }
@@ -150,13 +146,13 @@ public final class DueTimes implements Check {
     }
   }
 
-  private void sees(Timer timer, Event event, boolean reader, Findings findings) {
+  private void sees(Timer timer, Event event, boolean reader) {
     long behindMillis = timeline.wallMillis(event.nanos()) - timer.dueMillis;
     if (behindMillis < -RedeliveryExplained.TOLERANCE_MILLIS) {
-      findings.add("%d ms before its time: %s".formatted(-behindMillis, event));
+      report("%d ms before its time: %s".formatted(-behindMillis, event));
     }
     if (timer.recalled) {
-      findings.add("delivered after its recall had succeeded: " + event);
+      report("delivered after its recall had succeeded: " + event);
     }
     // A consumer may reach the message later, because of its other messages; the reader does not
     // wait.
@@ -174,7 +170,7 @@ public final class DueTimes implements Check {
       latestMillis = Math.max(latestMillis, late);
       earliestMillis = Math.min(earliestMillis, behindMillis);
       if (late > lateMillis) {
-        findings.add("%d ms after its time, without pauses: %s".formatted(late, event));
+        report("%d ms after its time, without pauses: %s".formatted(late, event));
       }
     }
   }

@@ -52,7 +52,7 @@ public final class DurableCopies {
   }
 
   public Count count() {
-    var lacking = new Findings();
+    var lacking = new Promise("acknowledged messages are on enough disks");
     long nowhere = 0;
     for (int producer = 0; producer < ledger.producers(); producer++) {
       for (long seq = 0; seq < ledger.sends(producer); seq++) {
@@ -62,7 +62,7 @@ public final class DurableCopies {
         int copies = copies(producer, seq);
         nowhere += copies == 0 ? 1 : 0;
         if (copies < needed) {
-          lacking.add(
+          lacking.report(
               "producer %d seq %d was acknowledged at queue %d offset %d and is on %d disks, expected %d"
                   .formatted(
                       producer,
@@ -74,7 +74,7 @@ public final class DurableCopies {
         }
       }
     }
-    return new Count(ledger.acked(), lacking.count(), nowhere, lacking.examples());
+    return new Count(ledger.acked(), lacking.violations(), nowhere, lacking.examples());
   }
 
   private int copies(int producer, long seq) {

@@ -13,36 +13,31 @@ import java.util.Set;
  * <p>A message whose acknowledgement has an unknown outcome and that was not redelivered counts as
  * acknowledged; these are counted.
  */
-public final class EveryMessageEnds implements LeaseCheck {
+public final class EveryMessageEnds extends LeaseCheck {
 
   private final Timeline timeline;
   private final LogCatalog catalog;
   private final Map<Integer, MessageStates> messageStates;
   private final Map<Integer, Set<Long>> dead = new HashMap<>();
-  private final Findings deadTwice = new Findings();
   private long acked;
   private long maybeAcked;
   private long deadMessages;
 
   EveryMessageEnds(
       Timeline timeline, LogCatalog catalog, Map<Integer, MessageStates> messageStates) {
+    super("each message of each consumer group is acknowledged or in its dead letter topic");
     this.timeline = timeline;
     this.catalog = catalog;
     this.messageStates = messageStates;
   }
 
-  @Override
-  public String promise() {
-    return "each message of each consumer group is acknowledged or in its dead letter topic";
-  }
-
   /** A message of the group's dead letter topic. */
   void dead(int group, Stored message) {
     if (!message.intact()) {
-      deadTwice.add("a body that no producer sent: " + message);
+      report("a body that no producer sent: " + message);
     } else if (!dead.computeIfAbsent(group, key -> new HashSet<>())
         .add(LogCatalog.name(message.producer(), message.seq()))) {
-      deadTwice.add("twice in the dead letter topic: " + message);
+      report("twice in the dead letter topic: " + message);
     }
   }
 
@@ -64,8 +59,8 @@ public final class EveryMessageEnds implements LeaseCheck {
   }
 
   @Override
-  public void end(long nanos, Findings findings) {
-    deadTwice.examples().forEach(findings::add);
+  void end(long nanos) {
+
     for (MessageStates group : messageStates.values()) {
       ConsumerGroupRules rules = group.group();
       var left = new HashSet<>(dead.getOrDefault(rules.group(), Set.of()));
@@ -75,30 +70,29 @@ public final class EveryMessageEnds implements LeaseCheck {
             queue,
             offset -> {
               boolean isDead = left.remove(catalog.send(here, offset));
-              judge(group, here, offset, isDead, findings);
+              judge(group, here, offset, isDead);
             });
       }
       if (!left.isEmpty()) {
-        findings.add(
+        report(
             "%d messages in the dead letter topic of group %s that are not in its topic"
                 .formatted(left.size(), rules.name()));
       }
     }
   }
 
-  private void judge(
-      MessageStates group, int queue, long offset, boolean isDead, Findings findings) {
+  private void judge(MessageStates group, int queue, long offset, boolean isDead) {
     MessageState messageState = group.find(queue, offset);
     String what = "group %s queue %d offset %d".formatted(group.group().name(), queue, offset);
     if (group.isAcked(queue, offset)) {
       acked++;
       if (isDead) {
-        findings.add("acknowledged, and in the dead letter topic: " + what);
+        report("acknowledged, and in the dead letter topic: " + what);
       }
     } else if (isDead) {
       deadMessages++;
       if (!mayBeDead(messageState)) {
-        findings.add(
+        report(
             "in the dead letter topic, after attempt %d of %d: %s"
                 .formatted(
                     messageState == null ? 0 : messageState.attempt,
@@ -106,11 +100,11 @@ public final class EveryMessageEnds implements LeaseCheck {
                     what));
       }
     } else if (messageState == null || messageState.deliveries == 0) {
-      findings.add("never delivered: " + what);
+      report("never delivered: " + what);
     } else if (messageState.ackNanos != 0) {
       maybeAcked++;
     } else {
-      findings.add(
+      report(
           "neither acknowledged nor dead-lettered, after attempt %d of consumer %d: %s"
               .formatted(messageState.attempt, messageState.consumer, what));
     }

@@ -7,7 +7,7 @@ import java.util.Map;
  * Messages of one producer and key are in one queue, in the order of their sends, on every replica
  * and for the reader.
  */
-public final class KeyOrder implements Check {
+public final class KeyOrder extends Check {
 
   private final Map<Long, Place> delivered = new HashMap<>();
   private final Map<Long, Place> onReplica = new HashMap<>();
@@ -15,44 +15,40 @@ public final class KeyOrder implements Check {
   /** The queue, offset and seq of a key's last message. */
   private record Place(int queue, long offset, long seq) {}
 
-  @Override
-  public String promise() {
-    return "messages of one key keep their order";
+  KeyOrder() {
+    super("messages of one key keep their order");
   }
 
   @Override
-  public void event(Event event, Findings findings) {
+  void event(Event event) {
     if (event instanceof Event.Delivered message) {
       check(
           delivered,
           "the reader",
           message.producer(),
           message.key(),
-          new Place(message.queue(), message.offset(), message.seq()),
-          findings);
+          new Place(message.queue(), message.offset(), message.seq()));
     }
   }
 
   @Override
-  public void replicaBegins(String replica) {
+  void replicaBegins(String replica) {
     onReplica.clear();
   }
 
   @Override
-  public void stored(Stored message, Findings findings) {
+  void stored(Stored message) {
     if (message.intact()) {
       check(
           onReplica,
           "replica " + message.replica(),
           message.producer(),
           message.key(),
-          new Place(message.queue(), message.offset(), message.seq()),
-          findings);
+          new Place(message.queue(), message.offset(), message.seq()));
     }
   }
 
-  private static void check(
-      Map<Long, Place> last, String who, int producer, int key, Place now, Findings findings) {
+  private void check(Map<Long, Place> last, String who, int producer, int key, Place now) {
     if (key < 0) {
       return;
     }
@@ -61,12 +57,12 @@ public final class KeyOrder implements Check {
       return;
     }
     if (before.queue() != now.queue()) {
-      findings.add(
+      report(
           "%s has producer %d key %d in queue %d and in queue %d"
               .formatted(who, producer, key, before.queue(), now.queue()));
     } else if (now.seq() < before.seq()) {
       // An equal seq is a duplicate, which another check reports.
-      findings.add(
+      report(
           "%s has producer %d key %d seq %d at queue %d offset %d, after seq %d at offset %d"
               .formatted(
                   who,

@@ -5,39 +5,38 @@ package io.keelmq.chaos.checks;
  * the order of the history. In {@code before..} methods, a message's {@link MessageState} has its
  * state before the event; in {@code after..} methods, its state after it.
  */
-interface LeaseCheck {
+abstract class LeaseCheck extends Promise {
 
-  String promise();
+  LeaseCheck(String promise) {
+    super(promise);
+  }
 
   /** Called for each event, before all other methods. */
-  default void time(long nanos, Findings findings) {}
-
-  default void joins(Event.Joins event) {}
+  void time(long nanos) {}
 
   /** The message can be delivered, as far as its queue is concerned. */
-  default void visible(MessageState messageState, long nanos, Findings findings) {}
+  void visible(MessageState messageState, long nanos) {}
 
   /**
    * @param done the lease by which it was already acknowledged, or null
    */
-  default void beforeTook(
-      Event.Took took, MessageState messageState, Event.LeaseName done, Findings findings) {}
+  void beforeTook(Event.Took took, MessageState messageState, Event.LeaseName done) {}
 
-  default void afterTook(Event.Took took, MessageState messageState, Findings findings) {}
+  void afterTook(Event.Took took, MessageState messageState) {}
 
   /** Called only for the message's last delivery, like the next method. */
-  default void settles(Event.Settles event, MessageState messageState, Findings findings) {}
+  void settles(Event.Settles event, MessageState messageState) {}
 
   /** A decision about an earlier delivery of the message was answered. */
-  default void settledLate(Event.Settled event, MessageState messageState, Findings findings) {}
+  void settledLate(Event.Settled event, MessageState messageState) {}
 
   /** Called before {@code messageState} changes. */
-  default void settled(Event.Settled event, MessageState messageState, Findings findings) {}
+  void settled(Event.Settled event, MessageState messageState) {}
 
   /** The consumer that has the message has left. */
-  default void left(Event.Leaves event, MessageState messageState, Findings findings) {}
+  void left(Event.Leaves event, MessageState messageState) {}
 
-  default void polls(int group, Event.OfConsumer event, boolean begins) {}
+  void polls(int group, Event.OfConsumer event, boolean begins) {}
 
-  default void end(long nanos, Findings findings) {}
+  void end(long nanos) {}
 }

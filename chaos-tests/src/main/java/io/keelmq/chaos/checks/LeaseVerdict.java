@@ -4,11 +4,11 @@ import io.keelmq.chaos.checks.Event.LeaseName;
 import io.keelmq.chaos.checks.Event.Outcome;
 import io.keelmq.chaos.checks.Event.Settling;
 import io.keelmq.chaos.checks.RedeliveryExplained.Cause;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * All checks on what the consumer groups of a run did. Owned by one thread. Pass it the history,
@@ -25,16 +25,11 @@ public final class LeaseVerdict {
   private final NeverHidden hidden;
   private final EveryMessageEnds ends;
   private final List<LeaseCheck> checks;
-  private final List<Findings> findings = new ArrayList<>();
-  private final List<String> misuse = new ArrayList<>();
+  private final Promise wellFormed = new Promise("the history is well-formed");
   private long deliveries;
   private long settled;
   private long lastNanos;
   private boolean ended;
-
-  public LeaseVerdict(List<ConsumerGroupRules> groups, LogCatalog catalog, Timeline timeline) {
-    this(groups, catalog, timeline, 0);
-  }
 
   /**
    * @param toleranceNanos how much longer than promised a message may be hidden
@@ -44,7 +39,7 @@ public final class LeaseVerdict {
     this.timeline = timeline;
     groups.forEach(group -> messageStates.put(group.group(), new MessageStates(group)));
     redelivery = new RedeliveryExplained(timeline);
-    attempts = new AttemptsExact(timeline);
+    attempts = new AttemptsExact(timeline, this::renews);
     ends = new EveryMessageEnds(timeline, catalog, messageStates);
     hidden = new NeverHidden(timeline, catalog, messageStates, ends, toleranceNanos);
     checks =
@@ -52,27 +47,26 @@ public final class LeaseVerdict {
             redelivery,
             attempts,
             hidden,
-            new MessageGroupOrder(timeline, catalog, messageStates, ends),
+            new MessageGroupOrder(timeline, catalog, messageStates, ends, this::renews),
             ends);
-    checks.forEach(check -> findings.add(new Findings()));
   }
 
   public void event(Event event) {
     lastNanos = event.nanos();
-    each((check, found) -> check.time(event.nanos(), found));
+    checks.forEach(check -> check.time(event.nanos()));
     if (event instanceof Event.Ok ok) {
       visible(ok.queue(), ok.offset(), ok.nanos());
     } else if (event instanceof Event.Delivered delivered) {
       visible(delivered.queue(), delivered.offset(), delivered.nanos());
     } else if (event instanceof Event.Joins joins) {
       joined.put(joins.consumer(), joins);
-      each((check, found) -> check.joins(joins));
+
     } else if (event instanceof Event.OfConsumer of) {
       if (joined.containsKey(of.consumer())) {
         ofConsumer(of);
       } else if (!(of instanceof Event.Leaves)) {
         // A consumer that is killed right after its start leaves without having joined.
-        report("a consumer that never joined: " + of);
+        wellFormed.report("a consumer that never joined: " + of);
       }
     }
   }
@@ -122,30 +116,16 @@ public final class LeaseVerdict {
   public List<String> problems() {
     if (!ended) {
       ended = true;
-      each((check, found) -> check.end(lastNanos, found));
+      checks.forEach(check -> check.end(lastNanos));
     }
-    var lines = new ArrayList<String>();
-    misuse.forEach(what -> lines.add("the history is broken: " + what));
-    for (int i = 0; i < checks.size(); i++) {
-      if (findings.get(i).count() > 0) {
-        lines.add(
-            "BROKEN: " + checks.get(i).promise() + " (" + findings.get(i).count() + " times)");
-        findings.get(i).examples().forEach(example -> lines.add("  " + example));
-      }
-    }
-    return lines;
+    return Stream.concat(wellFormed.problems().stream(), Promise.problems(checks).stream())
+        .toList();
   }
 
   /** The names of the checks with findings, in their order. */
   public List<String> broken() {
     problems();
-    var names = new ArrayList<String>();
-    for (int i = 0; i < checks.size(); i++) {
-      if (findings.get(i).count() > 0) {
-        names.add(checks.get(i).getClass().getSimpleName());
-      }
-    }
-    return names;
+    return Promise.broken(checks);
   }
 
   private void visible(int queue, long offset, long nanos) {
@@ -154,10 +134,14 @@ public final class LeaseVerdict {
         MessageState messageState = group.get(queue, offset);
         if (messageState.visibleNanos == MessageState.UNSEEN) {
           messageState.visibleNanos = nanos;
-          each((check, found) -> check.visible(messageState, nanos, found));
+          checks.forEach(check -> check.visible(messageState, nanos));
         }
       }
     }
+  }
+
+  private boolean renews(int consumer) {
+    return joined.get(consumer).renews();
   }
 
   private void ofConsumer(Event.OfConsumer event) {
@@ -171,28 +155,28 @@ public final class LeaseVerdict {
       leaves(leaves);
     } else {
       int group = joined.get(event.consumer()).group();
-      each((check, found) -> check.polls(group, event, event instanceof Event.Polls));
+      checks.forEach(check -> check.polls(group, event, event instanceof Event.Polls));
     }
   }
 
   private void took(Event.Took took) {
     MessageStates group = messageStates.get(took.group());
     if (group == null || !group.group().has(took.queue())) {
-      report("a message of a queue that its group does not consume: " + took);
+      wellFormed.report("a message of a queue that its group does not consume: " + took);
       return;
     }
     deliveries++;
     LeaseName done = group.ackedBy(took.queue(), took.offset());
     if (done != null) {
       var past = new MessageState(group.group(), took.queue(), took.offset());
-      each((check, found) -> check.beforeTook(took, past, done, found));
+      checks.forEach(check -> check.beforeTook(took, past, done));
       return;
     }
     MessageState messageState = group.get(took.queue(), took.offset());
     if (messageState.visibleNanos == MessageState.UNSEEN) {
       messageState.visibleNanos = took.nanos();
     }
-    each((check, found) -> check.beforeTook(took, messageState, null, found));
+    checks.forEach(check -> check.beforeTook(took, messageState, null));
     if (!messageState.isStale(took)) {
       List<MessageState> ahead = ahead(group, took);
       long granted = timeline.nanos(took.deadlineMillis() - group.group().leaseMillis());
@@ -200,13 +184,13 @@ public final class LeaseVerdict {
           took,
           messageState,
           Math.min(granted, took.nanos()),
-          joined.get(took.consumer()).renews(),
+          renews(took.consumer()),
           !ahead.isEmpty());
       if (ahead.stream().anyMatch(LeaseVerdict::isGivenBack)) {
         // Handed out at the moment when an earlier message of the lease was released.
         messageState.cutNanos = took.nanos();
       }
-      each((check, found) -> check.afterTook(took, messageState, found));
+      checks.forEach(check -> check.afterTook(took, messageState));
       Event.Leaves leaves = left.get(took.consumer());
       if (leaves != null) {
         // Handed out at the moment when its consumer was closed, and released with the others.
@@ -252,7 +236,7 @@ public final class LeaseVerdict {
       case DEAD_LETTER -> messageState.deadNanos = event.nanos();
       case EXTEND -> messageState.extend(event.millis(), timeline.wallMillis(event.nanos()));
     }
-    each((check, found) -> check.settles(event, messageState, found));
+    checks.forEach(check -> check.settles(event, messageState));
   }
 
   /** The messages after a released one wait for it, and not for their consumer. */
@@ -277,13 +261,13 @@ public final class LeaseVerdict {
       return;
     }
     if (!messageState.isOf(event.consumer(), event.lease())) {
-      each((check, found) -> check.settledLate(event, messageState, found));
+      checks.forEach(check -> check.settledLate(event, messageState));
       return;
     }
     if (event.how() == Settling.EXTEND && event.outcome() == Outcome.OK) {
       messageState.extended(timeline.wallMillis(event.nanos()));
     }
-    each((check, found) -> check.settled(event, messageState, found));
+    checks.forEach(check -> check.settled(event, messageState));
     if (event.outcome() == Outcome.FAIL) {
       messageState.refused(event.how());
     } else if (event.outcome() == Outcome.OK) {
@@ -300,7 +284,7 @@ public final class LeaseVerdict {
     left.put(event.consumer(), event);
     Event.Joins who = joined.get(event.consumer());
     attempts.leaves(who.group(), event.nanos());
-    each((check, found) -> check.polls(who.group(), event, false));
+    checks.forEach(check -> check.polls(who.group(), event, false));
     for (MessageState messageState :
         List.copyOf(messageStates.get(who.group()).left(event.consumer()))) {
       left(event, messageState, event.nanos());
@@ -310,22 +294,6 @@ public final class LeaseVerdict {
   private void left(Event.Leaves event, MessageState messageState, long nanos) {
     messageState.leftNanos = nanos;
     messageState.returned = event.returning();
-    each((check, found) -> check.left(event, messageState, found));
-  }
-
-  private interface Step {
-    void take(LeaseCheck check, Findings found);
-  }
-
-  private void each(Step step) {
-    for (int i = 0; i < checks.size(); i++) {
-      step.take(checks.get(i), findings.get(i));
-    }
-  }
-
-  private void report(String what) {
-    if (misuse.isEmpty()) {
-      misuse.add(what);
-    }
+    checks.forEach(check -> check.left(event, messageState));
   }
 }

@@ -20,7 +20,7 @@ public final class Ledger {
   private static final int CHUNK = 1 << 14;
 
   private final List<Sends> producers = new ArrayList<>();
-  private final List<String> misuse = new ArrayList<>();
+  private final Promise wellFormed = new Promise("the history is well-formed");
   private long invoked;
   private long acked;
   private long failed;
@@ -112,8 +112,8 @@ public final class Ledger {
   }
 
   /** Errors in the history itself, which make any verdict invalid. */
-  List<String> misuse() {
-    return List.copyOf(misuse);
+  Promise wellFormed() {
+    return wellFormed;
   }
 
   private void open(Event.Invoke invoke) {
@@ -125,7 +125,8 @@ public final class Ledger {
     }
     Sends sends = producers.get(invoke.producer());
     if (invoke.seq() != sends.count) {
-      report(invoke + " is not the next send of its producer, expected seq " + sends.count);
+      wellFormed.report(
+          invoke + " is not the next send of its producer, expected seq " + sends.count);
       return;
     }
     if (sends.count % CHUNK == 0) {
@@ -140,17 +141,10 @@ public final class Ledger {
 
   private boolean settle(Event.OfSend event, byte state) {
     if (!contains(event.producer(), event.seq()) || state(event.producer(), event.seq()) != OPEN) {
-      report(event + " settles a send that is not open");
+      wellFormed.report(event + " settles a send that is not open");
       return false;
     }
     producers.get(event.producer()).chunk(event.seq()).states[(int) (event.seq() % CHUNK)] = state;
     return true;
-  }
-
-  private void report(String what) {
-    // One error is enough to invalidate the run.
-    if (misuse.isEmpty()) {
-      misuse.add(what);
-    }
   }
 }

@@ -2,10 +2,9 @@ package io.keelmq.chaos.checks;
 
 import io.keelmq.chaos.checks.Event.LeaseName;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
+import java.util.function.IntPredicate;
 
 /**
  * In FIFO groups a message is delivered only when every earlier message of its message group is
@@ -13,13 +12,13 @@ import java.util.Set;
  *
  * <p>Checks only the previous message: those before it were checked when it was delivered.
  */
-public final class MessageGroupOrder implements LeaseCheck {
+public final class MessageGroupOrder extends LeaseCheck {
 
   private final Timeline timeline;
   private final LogCatalog catalog;
   private final Map<Integer, MessageStates> messageStates;
   private final Map<Integer, Event.Took> lastTaken = new HashMap<>();
-  private final Set<Integer> renewing = new HashSet<>();
+  private final IntPredicate renews;
   private final EveryMessageEnds ends;
 
   /**
@@ -33,31 +32,21 @@ public final class MessageGroupOrder implements LeaseCheck {
       Timeline timeline,
       LogCatalog catalog,
       Map<Integer, MessageStates> messageStates,
-      EveryMessageEnds ends) {
+      EveryMessageEnds ends,
+      IntPredicate renews) {
+    super("FIFO groups get the messages of a message group in order");
     this.timeline = timeline;
+    this.renews = renews;
     this.catalog = catalog;
     this.messageStates = messageStates;
     this.ends = ends;
   }
 
   @Override
-  public void joins(Event.Joins event) {
-    if (event.renews()) {
-      renewing.add(event.consumer());
-    }
-  }
-
-  @Override
-  public String promise() {
-    return "FIFO groups get the messages of a message group in order";
-  }
-
-  @Override
-  public void beforeTook(
-      Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
+  void beforeTook(Event.Took took, MessageState messageState, LeaseName done) {
     boolean stale = done != null || messageState.isStale(took) || isLate(took, messageState);
     if (!stale) {
-      orderInLease(took, findings);
+      orderInLease(took);
     }
     ConsumerGroupRules group = messageStates.get(took.group()).group();
     if (stale || !group.fifo()) {
@@ -69,7 +58,7 @@ public final class MessageGroupOrder implements LeaseCheck {
     }
     MessageState earlier = messageStates.get(took.group()).find(took.queue(), before);
     if (earlier == null || earlier.deliveries == 0) {
-      findings.add(
+      report(
           "delivered, but the previous message of its message group, offset %d, was not: %s"
               .formatted(before, took));
     } else if (!earlier.lease.equals(took.lease())
@@ -80,20 +69,20 @@ public final class MessageGroupOrder implements LeaseCheck {
   }
 
   @Override
-  public void afterTook(Event.Took took, MessageState messageState, Findings findings) {
+  void afterTook(Event.Took took, MessageState messageState) {
     Event.Took next = passed.get(messageState);
     if (next != null && !endedBefore(took, next)) {
       passed.remove(messageState);
-      findings.add(overtaken(messageState, next));
+      report(overtaken(messageState, next));
     }
   }
 
   @Override
-  public void end(long nanos, Findings findings) {
+  void end(long nanos) {
     passed.forEach(
         (messageState, next) -> {
           if (!ends.isDead(messageState)) {
-            findings.add(overtaken(messageState, next));
+            report(overtaken(messageState, next));
           }
         });
   }
@@ -117,18 +106,16 @@ public final class MessageGroupOrder implements LeaseCheck {
   private boolean isLate(Event.Took took, MessageState messageState) {
     long grantedNanos = timeline.nanos(took.deadlineMillis() - messageState.group.leaseMillis());
     return timeline.wallMillis(took.nanos()) > took.deadlineMillis()
-        && (!renewing.contains(took.consumer())
-            || timeline.pausedNanos(grantedNanos, took.nanos()) > 0);
+        && (!renews.test(took.consumer()) || timeline.pausedNanos(grantedNanos, took.nanos()) > 0);
   }
 
-  private void orderInLease(Event.Took took, Findings findings) {
+  private void orderInLease(Event.Took took) {
     Event.Took last = lastTaken.put(took.consumer(), took);
     if (last != null
         && last.lease().equals(took.lease())
         && last.queue() == took.queue()
         && last.offset() > took.offset()) {
-      findings.add(
-          "delivered after offset %d of the same lease: %s".formatted(last.offset(), took));
+      report("delivered after offset %d of the same lease: %s".formatted(last.offset(), took));
     }
   }
 }

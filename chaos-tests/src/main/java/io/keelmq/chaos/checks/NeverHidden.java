@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Messages that may have been acknowledged, or may be dead letters, are not checked.
  */
-public final class NeverHidden implements LeaseCheck {
+public final class NeverHidden extends LeaseCheck {
 
   /** Two seconds after the end of the lease. */
   static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -79,6 +79,7 @@ public final class NeverHidden implements LeaseCheck {
       Map<Integer, MessageStates> messageStates,
       EveryMessageEnds ends,
       long toleranceNanos) {
+    super("no message is hidden for more than 2 s after its lease while a consumer waits");
     this.ends = ends;
     this.limitNanos = LIMIT_NANOS + toleranceNanos;
     this.timeline = timeline;
@@ -87,18 +88,13 @@ public final class NeverHidden implements LeaseCheck {
     this.messageStates = messageStates;
   }
 
-  @Override
-  public String promise() {
-    return "no message is hidden for more than 2 s after its lease while a consumer waits";
-  }
-
   /** The longest delay after the end of a lease. */
   long longestMillis() {
     return TimeUnit.NANOSECONDS.toMillis(longestNanos);
   }
 
   @Override
-  public void time(long nanos, Findings findings) {
+  void time(long nanos) {
     while (!dues.isEmpty() && dues.peek().nanos() <= nanos) {
       Due due = dues.remove();
       passTo(due.nanos());
@@ -118,23 +114,22 @@ public final class NeverHidden implements LeaseCheck {
   }
 
   @Override
-  public void visible(MessageState messageState, long nanos, Findings findings) {
+  void visible(MessageState messageState, long nanos) {
     if (messageState.deliveries == 0) {
       schedule(messageState, nanos);
     }
   }
 
   @Override
-  public void beforeTook(
-      Event.Took took, MessageState messageState, Event.LeaseName done, Findings findings) {
+  void beforeTook(Event.Took took, MessageState messageState, Event.LeaseName done) {
     holderBefore = messageState.consumer;
     if (done == null && messageState.due && !messageState.isStale(took)) {
-      judge(messageState, took.nanos(), findings);
+      judge(messageState, took.nanos());
     }
   }
 
   @Override
-  public void afterTook(Event.Took took, MessageState messageState, Findings findings) {
+  void afterTook(Event.Took took, MessageState messageState) {
     holdings.took(messageState, holderBefore);
     waiting(messageState.group.group()).served.put(took.consumer(), took.nanos());
     if (messageState.renews) {
@@ -145,7 +140,7 @@ public final class NeverHidden implements LeaseCheck {
   }
 
   @Override
-  public void settles(Event.Settles event, MessageState messageState, Findings findings) {
+  void settles(Event.Settles event, MessageState messageState) {
     if (event.how() != Settling.EXTEND) {
       holdings.decided(messageState);
     }
@@ -156,7 +151,7 @@ public final class NeverHidden implements LeaseCheck {
   }
 
   @Override
-  public void settled(Event.Settled event, MessageState messageState, Findings findings) {
+  void settled(Event.Settled event, MessageState messageState) {
     if (event.how() == Settling.ACK && event.outcome() == Outcome.OK) {
       notDue(messageState);
       releaseNext(messageState, event.nanos());
@@ -181,7 +176,7 @@ public final class NeverHidden implements LeaseCheck {
   }
 
   @Override
-  public void left(Event.Leaves event, MessageState messageState, Findings findings) {
+  void left(Event.Leaves event, MessageState messageState) {
     holdings.left(event.consumer());
     if (!messageState.mayBeDone()) {
       long end = event.nanos() + SESSION_NANOS;
@@ -192,7 +187,7 @@ public final class NeverHidden implements LeaseCheck {
   }
 
   @Override
-  public void polls(int group, Event.OfConsumer event, boolean begins) {
+  void polls(int group, Event.OfConsumer event, boolean begins) {
     Waiting waits = waiting(group);
     advance(waits, event.nanos());
     if (begins) {
@@ -203,30 +198,30 @@ public final class NeverHidden implements LeaseCheck {
   }
 
   @Override
-  public void end(long nanos, Findings findings) {
-    time(nanos, findings);
+  void end(long nanos) {
+    time(nanos);
     for (MessageStates group : messageStates.values()) {
       for (MessageState messageState : group.open()) {
         // The last attempts of a dead letter went to consumers that never handed them out.
         if (messageState.due && !ends.isDead(messageState)) {
-          judge(messageState, nanos, findings);
+          judge(messageState, nanos);
         }
       }
     }
   }
 
-  private void judge(MessageState messageState, long nanos, Findings findings) {
+  private void judge(MessageState messageState, long nanos) {
     long hidden = hungry(messageState, nanos) - messageState.hungryAtDue;
     long passedOver = waiting(messageState.group.group()).askingNanos - messageState.askingAtDue;
     longestNanos = Math.max(longestNanos, hidden);
     if (hidden > limitNanos) {
-      findings.add(
+      report(
           "%s was hidden for %d ms after attempt %d while a consumer of the group waited"
               .formatted(
                   messageState, TimeUnit.NANOSECONDS.toMillis(hidden), messageState.attempt));
     }
     if (passedOver > PASSED_OVER_NANOS + limitNanos) {
-      findings.add(
+      report(
           "%s was skipped for %d ms after attempt %d"
               .formatted(
                   messageState, TimeUnit.NANOSECONDS.toMillis(passedOver), messageState.attempt));

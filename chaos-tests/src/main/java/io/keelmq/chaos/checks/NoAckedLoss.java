@@ -4,7 +4,7 @@ package io.keelmq.chaos.checks;
  * Every acknowledged message is on every replica, at the queue and offset of its receipt.
  * Distinguishes lost messages from those at another offset.
  */
-public final class NoAckedLoss implements Check {
+public final class NoAckedLoss extends Check {
 
   private final Ledger ledger;
   private final SendBits present = new SendBits();
@@ -12,12 +12,8 @@ public final class NoAckedLoss implements Check {
   private long gone;
 
   public NoAckedLoss(Ledger ledger) {
+    super("no acknowledged message is lost");
     this.ledger = ledger;
-  }
-
-  @Override
-  public String promise() {
-    return "no acknowledged message is lost";
   }
 
   /** How many acknowledged messages are missing on a replica, summed over the replicas. */
@@ -26,13 +22,13 @@ public final class NoAckedLoss implements Check {
   }
 
   @Override
-  public void replicaBegins(String replica) {
+  void replicaBegins(String replica) {
     present.clear();
     inPlace.clear();
   }
 
   @Override
-  public void stored(Stored message, Findings findings) {
+  void stored(Stored message) {
     int producer = message.producer();
     long seq = message.seq();
     if (!message.intact() || !ledger.contains(producer, seq)) {
@@ -47,7 +43,7 @@ public final class NoAckedLoss implements Check {
   }
 
   @Override
-  public void replicaEnds(String replica, Findings findings) {
+  void replicaEnds(String replica) {
     for (int producer = 0; producer < ledger.producers(); producer++) {
       for (long seq = 0; seq < ledger.sends(producer); seq++) {
         if (ledger.state(producer, seq) != Ledger.OK || inPlace.get(producer, seq)) {
@@ -57,7 +53,7 @@ public final class NoAckedLoss implements Check {
         if (!elsewhere) {
           gone++;
         }
-        findings.add(
+        report(
             "producer %d seq %d was acknowledged at queue %d offset %d; replica %s %s"
                 .formatted(
                     producer,

@@ -1,41 +1,37 @@
 package io.keelmq.chaos.checks;
 
 /** No replica stores a message at two offsets, and no reader received one from two offsets. */
-public final class NoDuplicate implements Check {
+public final class NoDuplicate extends Check {
 
   private final Ledger ledger;
   private final SendBits onReplica = new SendBits();
   private final SendBits delivered = new SendBits();
 
   public NoDuplicate(Ledger ledger) {
+    super("no message is stored or delivered twice");
     this.ledger = ledger;
   }
 
   @Override
-  public String promise() {
-    return "no message is stored or delivered twice";
-  }
-
-  @Override
-  public void event(Event event, Findings findings) {
+  void event(Event event) {
     if (event instanceof Event.Delivered message
         && ledger.contains(message.producer(), message.seq())
         && delivered.set(message.producer(), message.seq())) {
-      findings.add("delivered again: " + message);
+      report("delivered again: " + message);
     }
   }
 
   @Override
-  public void replicaBegins(String replica) {
+  void replicaBegins(String replica) {
     onReplica.clear();
   }
 
   @Override
-  public void stored(Stored message, Findings findings) {
+  void stored(Stored message) {
     if (message.intact()
         && ledger.contains(message.producer(), message.seq())
         && onReplica.set(message.producer(), message.seq())) {
-      findings.add("stored again: " + message);
+      report("stored again: " + message);
     }
   }
 }

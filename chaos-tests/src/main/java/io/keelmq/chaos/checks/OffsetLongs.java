@@ -22,6 +22,15 @@ final class OffsetLongs {
     chunks.get(chunk)[(int) (offset % CHUNK)] = value;
   }
 
+  /** Stores the value if there is none, and returns the previous one. */
+  long putIfAbsent(int queue, long offset, long value) {
+    long before = get(queue, offset);
+    if (before == 0) {
+      put(queue, offset, value);
+    }
+    return before;
+  }
+
   long get(int queue, long offset) {
     if (queue < 0 || queue >= queues.size() || offset < 0) {
       return 0;

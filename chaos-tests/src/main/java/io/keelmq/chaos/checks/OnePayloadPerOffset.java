@@ -1,53 +1,37 @@
 package io.keelmq.chaos.checks;
 
-import java.util.ArrayList;
-import java.util.List;
-
 /**
  * A queue offset always has the same payload: in every receipt, for every reader and on every
  * replica. Uses 16 bytes for each offset.
  */
-public final class OnePayloadPerOffset implements Check {
+public final class OnePayloadPerOffset extends Check {
 
   /** The most queues of a run. */
   static final int MAX_QUEUES = 1024;
 
-  private static final int CHUNK = 1 << 12;
+  /** The send at each offset, as first reported. */
+  private final OffsetLongs sends = new OffsetLongs();
 
-  /** By queue: the send at each offset, as first reported, and a hash of its bytes. */
-  private final List<Offsets> queues = new ArrayList<>();
+  private final OffsetLongs hashes = new OffsetLongs();
 
-  private static final class Offsets {
-    private final List<long[]> sends = new ArrayList<>();
-    private final List<long[]> hashes = new ArrayList<>();
+  OnePayloadPerOffset() {
+    super("an offset has the same payload in all receipts, for all readers and on all replicas");
   }
 
   @Override
-  public String promise() {
-    return "an offset has the same payload in all receipts, for all readers and on all replicas";
-  }
-
-  @Override
-  public void event(Event event, Findings findings) {
+  void event(Event event) {
     if (event instanceof Event.Ok ok) {
-      same(ok.queue(), ok.offset(), ok.producer(), ok.seq(), "a receipt", findings);
+      same(ok.queue(), ok.offset(), ok.producer(), ok.seq(), "a receipt");
     } else if (event instanceof Event.Delivered message) {
-      same(
-          message.queue(),
-          message.offset(),
-          message.producer(),
-          message.seq(),
-          "a reader",
-          findings);
+      same(message.queue(), message.offset(), message.producer(), message.seq(), "a reader");
     } else if (event instanceof Event.Took took) {
-      same(took.queue(), took.offset(), took.producer(), took.seq(), "a consumer", findings);
+      same(took.queue(), took.offset(), took.producer(), took.seq(), "a consumer");
     }
   }
 
   @Override
-  public void stored(Stored message, Findings findings) {
-    Offsets offsets = offsets(message.queue(), message.offset(), findings);
-    if (offsets == null) {
+  void stored(Stored message) {
+    if (!isPossible(message.queue(), message.offset())) {
       return;
     }
     if (message.intact()) {
@@ -56,60 +40,37 @@ public final class OnePayloadPerOffset implements Check {
           message.offset(),
           message.producer(),
           message.seq(),
-          "replica " + message.replica(),
-          findings);
+          "replica " + message.replica());
     }
     // 0 means "not seen", so a hash of 0 is stored as 1.
     long hash = message.bodyHash() == 0 ? 1 : message.bodyHash();
-    long first = exchange(offsets.hashes, message.offset(), hash);
+    long first = hashes.putIfAbsent(message.queue(), message.offset(), hash);
     if (first != 0 && first != hash) {
-      findings.add(
+      report(
           "queue %d offset %d: replica %s has other bytes than the previous replica"
               .formatted(message.queue(), message.offset(), message.replica()));
     }
   }
 
-  private void same(int queue, long offset, int producer, long seq, String who, Findings findings) {
-    Offsets offsets = offsets(queue, offset, findings);
-    if (offsets == null) {
+  private void same(int queue, long offset, int producer, long seq, String who) {
+    if (!isPossible(queue, offset)) {
       return;
     }
-    long send = ((long) producer + 1) << 40 | seq;
-    long first = exchange(offsets.sends, offset, send);
+    long send = LogCatalog.name(producer, seq);
+    long first = sends.putIfAbsent(queue, offset, send);
     if (first != 0 && first != send) {
-      findings.add(
+      report(
           "queue %d offset %d: %s has producer %d seq %d; earlier it was producer %d seq %d"
               .formatted(
                   queue, offset, who, producer, seq, (first >>> 40) - 1, first & ((1L << 40) - 1)));
     }
   }
 
-  private Offsets offsets(int queue, long offset, Findings findings) {
+  private boolean isPossible(int queue, long offset) {
     if (queue < 0 || queue >= MAX_QUEUES || offset < 0 || offset > Ledger.MAX_OPERATIONS) {
-      findings.add("queue " + queue + " offset " + offset + " cannot be");
-      return null;
+      report("queue " + queue + " offset " + offset + " is impossible");
+      return false;
     }
-    while (queues.size() <= queue) {
-      queues.add(new Offsets());
-    }
-    return queues.get(queue);
-  }
-
-  /** Stores the value if there was none; returns the previous one. */
-  private static long exchange(List<long[]> chunks, long offset, long value) {
-    int chunk = (int) (offset / CHUNK);
-    while (chunks.size() <= chunk) {
-      chunks.add(null);
-    }
-    if (chunks.get(chunk) == null) {
-      chunks.set(chunk, new long[CHUNK]);
-    }
-    long[] values = chunks.get(chunk);
-    int index = (int) (offset % CHUNK);
-    long before = values[index];
-    if (before == 0) {
-      values[index] = value;
-    }
-    return before;
+    return true;
   }
 }

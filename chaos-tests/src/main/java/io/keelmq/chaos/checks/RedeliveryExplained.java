@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Deadlines are in log time, which is at most {@link #TOLERANCE_MILLIS} ahead of this machine's
  * wall clock, and runs at most a tenth faster than real time.
  */
-public final class RedeliveryExplained implements LeaseCheck {
+public final class RedeliveryExplained extends LeaseCheck {
 
   /** The cause of a redelivery. */
   public enum Cause {
@@ -38,12 +38,8 @@ public final class RedeliveryExplained implements LeaseCheck {
   private final Map<Cause, Long> causes = new EnumMap<>(Cause.class);
 
   RedeliveryExplained(Timeline timeline) {
+    super("acknowledged messages are not redelivered, others only after the end of their lease");
     this.timeline = timeline;
-  }
-
-  @Override
-  public String promise() {
-    return "acknowledged messages are not redelivered, others only after the end of their lease";
   }
 
   /** The number of redeliveries, by cause. */
@@ -52,23 +48,22 @@ public final class RedeliveryExplained implements LeaseCheck {
   }
 
   @Override
-  public void beforeTook(
-      Event.Took took, MessageState messageState, LeaseName done, Findings findings) {
+  void beforeTook(Event.Took took, MessageState messageState, LeaseName done) {
     if (done != null) {
       if (took.lease().compareTo(done) >= 0) {
-        findings.add("delivered after its acknowledgement had succeeded: " + took);
+        report("delivered after its acknowledgement had succeeded: " + took);
       } else {
-        late(took, messageState, findings);
+        late(took, messageState);
       }
     } else if (messageState.isStale(took)) {
-      late(took, messageState, findings);
+      late(took, messageState);
     } else if (messageState.deliveries > 0) {
-      explain(took, messageState, findings);
+      explain(took, messageState);
     }
   }
 
   @Override
-  public void settled(Event.Settled event, MessageState messageState, Findings findings) {
+  void settled(Event.Settled event, MessageState messageState) {
     boolean valid =
         event.outcome() == Outcome.FAIL
             && event.how() == Event.Settling.ACK
@@ -80,22 +75,22 @@ public final class RedeliveryExplained implements LeaseCheck {
             && !expired(messageState, event.nanos())
             && timeline.pausedNanos(messageState.grantedNanos, event.nanos()) == 0;
     if (valid) {
-      findings.add(
+      report(
           "refused to acknowledge " + messageState + " although its lease had not ended: " + event);
     }
   }
 
   @Override
-  public void settledLate(Event.Settled event, MessageState messageState, Findings findings) {
+  void settledLate(Event.Settled event, MessageState messageState) {
     boolean taken = event.lease().compareTo(messageState.lease) < 0;
     if (taken && event.outcome() == Outcome.OK && event.how() == Event.Settling.ACK) {
-      findings.add(
+      report(
           "acknowledged with an ended lease while consumer %d had it: %s"
               .formatted(messageState.consumer, event));
     }
   }
 
-  private void explain(Event.Took took, MessageState messageState, Findings findings) {
+  private void explain(Event.Took took, MessageState messageState) {
     boolean paused = timeline.pausedNanos(messageState.grantedNanos, took.nanos()) > 0;
     boolean expired = expired(messageState, took.nanos());
     if (messageState.nackNanos != 0) {
@@ -108,7 +103,7 @@ public final class RedeliveryExplained implements LeaseCheck {
               || expired
               || paused;
       if (!otherwise && waitedMillis < messageState.nackMillis * 9 / 10 - TOLERANCE_MILLIS) {
-        findings.add(
+        report(
             "redelivered %d ms after a nack with a delay of %d ms: %s"
                 .formatted(waitedMillis, messageState.nackMillis, took));
       }
@@ -126,7 +121,7 @@ public final class RedeliveryExplained implements LeaseCheck {
     } else if (paused) {
       count(Cause.PAUSE);
     } else {
-      findings.add(
+      report(
           "redelivered without a reason: consumer %d has had it for %d ms (deadline in %d ms): %s"
               .formatted(
                   messageState.consumer,
@@ -140,7 +135,7 @@ public final class RedeliveryExplained implements LeaseCheck {
    * After a pause, a client hands out messages that it received before, and cannot know that
    * another consumer has them. Two valid leases at the same time are an error.
    */
-  private void late(Event.Took took, MessageState messageState, Findings findings) {
+  private void late(Event.Took took, MessageState messageState) {
     long leftMillis = took.deadlineMillis() - timeline.wallMillis(took.nanos());
     long grantedNanos = timeline.nanos(took.deadlineMillis() - messageState.group.leaseMillis());
     boolean explained =
@@ -148,7 +143,7 @@ public final class RedeliveryExplained implements LeaseCheck {
             || timeline.pausedNanos(grantedNanos, took.nanos()) > 0
             || settledSince(messageState);
     if (!explained) {
-      findings.add(
+      report(
           "delivered with %d ms left of its lease, after another consumer had got it: %s"
               .formatted(leftMillis, took));
     }

@@ -10,7 +10,7 @@ import java.util.Map;
  * that was rolled back or never committed is on none. {@link NoDuplicate} checks that there is only
  * one copy.
  */
-public final class Transactions implements Check {
+public final class Transactions extends Check {
 
   private final Map<Long, Half> halves = new HashMap<>();
   private final SendBits present = new SendBits();
@@ -30,9 +30,8 @@ public final class Transactions implements Check {
     }
   }
 
-  @Override
-  public String promise() {
-    return "half messages are delivered once if committed, and never before or without a commit";
+  public Transactions() {
+    super("half messages are delivered once if committed, and never before or without a commit");
   }
 
   public long committed() {
@@ -44,34 +43,34 @@ public final class Transactions implements Check {
   }
 
   @Override
-  public void event(Event event, Findings findings) {
+  void event(Event event) {
     if (event instanceof Event.Waits waits && waits.dueMillis() == 0) {
       halves.put(
           LogCatalog.name(waits.producer(), waits.seq()), new Half(waits.producer(), waits.seq()));
     } else if (event instanceof Event.Took took) {
-      sees(halves.get(LogCatalog.name(took.producer(), took.seq())), took, findings);
+      sees(halves.get(LogCatalog.name(took.producer(), took.seq())), took);
     } else if (event instanceof Event.OfSend send) {
       Half half = halves.get(LogCatalog.name(send.producer(), send.seq()));
       if (half == null) {
         return;
       }
       if (send instanceof Event.Delivered) {
-        sees(half, send, findings);
+        sees(half, send);
       } else if (send instanceof Event.Decides decides) {
         half.commitBegun |= decides.decision() == Decision.COMMIT;
       } else if (send instanceof Event.Decided decided && decided.outcome() == Outcome.OK) {
-        decided(half, decided, findings);
+        decided(half, decided);
       }
     }
   }
 
   @Override
-  public void replicaBegins(String replica) {
+  void replicaBegins(String replica) {
     present.clear();
   }
 
   @Override
-  public void stored(Stored message, Findings findings) {
+  void stored(Stored message) {
     Half half =
         message.intact() ? halves.get(LogCatalog.name(message.producer(), message.seq())) : null;
     if (half == null) {
@@ -79,24 +78,24 @@ public final class Transactions implements Check {
     }
     present.set(message.producer(), message.seq());
     if (half.rolledBack) {
-      findings.add("rolled back, but stored: " + message);
+      report("rolled back, but stored: " + message);
     } else if (!half.commitBegun) {
-      findings.add("not committed, but stored: " + message);
+      report("not committed, but stored: " + message);
     }
   }
 
   @Override
-  public void replicaEnds(String replica, Findings findings) {
+  void replicaEnds(String replica) {
     for (Half half : halves.values()) {
       if (half.committed && !present.get(half.producer, half.seq)) {
-        findings.add(
+        report(
             "producer %d seq %d was committed; replica %s does not have it"
                 .formatted(half.producer, half.seq, replica));
       }
     }
   }
 
-  private void decided(Half half, Event.Decided event, Findings findings) {
+  private void decided(Half half, Event.Decided event) {
     if (event.decision() == Decision.COMMIT) {
       committed += half.committed ? 0 : 1;
       half.committed = true;
@@ -105,15 +104,15 @@ public final class Transactions implements Check {
       half.rolledBack = true;
     }
     if (half.committed && half.rolledBack) {
-      findings.add("both committed and rolled back: " + event);
+      report("both committed and rolled back: " + event);
     }
   }
 
-  private static void sees(Half half, Event event, Findings findings) {
+  private void sees(Half half, Event event) {
     if (half != null && half.rolledBack) {
-      findings.add("delivered after it was rolled back: " + event);
+      report("delivered after it was rolled back: " + event);
     } else if (half != null && !half.commitBegun) {
-      findings.add("delivered before its commit: " + event);
+      report("delivered before its commit: " + event);
     }
   }
 }

@@ -3,6 +3,7 @@ package io.keelmq.chaos.checks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * All checks on one run. Owned by one thread. Call its methods in the order that {@link Check}
@@ -14,7 +15,6 @@ public final class Verdict {
   private final NoAckedLoss loss = new NoAckedLoss(ledger);
   private final DigestsAgree digests;
   private final List<Check> checks;
-  private final List<Findings> findings = new ArrayList<>();
   private int replicasRead;
   private boolean ended;
 
@@ -38,14 +38,11 @@ public final class Verdict {
                 new DenseOffsets(),
                 digests));
     checks.addAll(more.apply(ledger));
-    checks.forEach(check -> findings.add(new Findings()));
   }
 
   public void event(Event event) {
     ledger.accept(event);
-    for (int i = 0; i < checks.size(); i++) {
-      checks.get(i).event(event, findings.get(i));
-    }
+    checks.forEach(check -> check.event(event));
   }
 
   public void replicaBegins(String replica) {
@@ -53,16 +50,12 @@ public final class Verdict {
   }
 
   public void stored(Stored message) {
-    for (int i = 0; i < checks.size(); i++) {
-      checks.get(i).stored(message, findings.get(i));
-    }
+    checks.forEach(check -> check.stored(message));
   }
 
   public void replicaEnds(String replica) {
     replicasRead++;
-    for (int i = 0; i < checks.size(); i++) {
-      checks.get(i).replicaEnds(replica, findings.get(i));
-    }
+    checks.forEach(check -> check.replicaEnds(replica));
   }
 
   public void digest(String replica, long index, String digest) {
@@ -93,31 +86,15 @@ public final class Verdict {
   public List<String> problems() {
     if (!ended) {
       ended = true;
-      for (int i = 0; i < checks.size(); i++) {
-        checks.get(i).end(findings.get(i));
-      }
+      checks.forEach(Check::end);
     }
-    var lines = new ArrayList<String>();
-    ledger.misuse().forEach(what -> lines.add("the history is broken: " + what));
-    for (int i = 0; i < checks.size(); i++) {
-      Findings found = findings.get(i);
-      if (found.count() > 0) {
-        lines.add("BROKEN: " + checks.get(i).promise() + " (" + found.count() + " times)");
-        found.examples().forEach(example -> lines.add("  " + example));
-      }
-    }
-    return lines;
+    return Stream.concat(ledger.wellFormed().problems().stream(), Promise.problems(checks).stream())
+        .toList();
   }
 
-  /** The number of findings for each broken promise, in the order of the checks. */
+  /** The names of the checks with findings, in their order. */
   public List<String> broken() {
-    var names = new ArrayList<String>();
     problems();
-    for (int i = 0; i < checks.size(); i++) {
-      if (findings.get(i).count() > 0) {
-        names.add(checks.get(i).getClass().getSimpleName());
-      }
-    }
-    return names;
+    return Promise.broken(checks);
   }
 }

@@ -3,7 +3,6 @@ package io.keelmq.chaos.drills;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.chaos.checks.DigestsAgree;
-import io.keelmq.chaos.checks.Findings;
 import io.keelmq.chaos.drills.UpgradePlan.Side;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -173,9 +172,8 @@ final class UpgradeVerdict {
         problems,
         "a broker of the old release ended on a folder of the upgraded group without one of %s: %s"
             .formatted(CLEAR, oldReleaseOutput));
-    var found = new Findings();
-    digests.end(found);
-    found.examples().forEach(example -> problems.add(digests.promise() + ": " + example));
+    digests.end();
+    problems.addAll(digests.problems());
     return problems;
   }
 

@@ -1,11 +1,11 @@
 package io.keelmq.chaos.retention;
 
 import io.keelmq.chaos.checks.Event;
+import io.keelmq.chaos.checks.Promise;
 import io.keelmq.chaos.checks.Stored;
 import io.keelmq.chaos.faults.ReplicaReading;
 import io.keelmq.client.MessagesTrimmed;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,6 @@ import java.util.function.Consumer;
 public final class RetentionCheck implements Consumer<MessagesTrimmed> {
 
   private static final double LOG_TIME_AHEAD = 1.1;
-  private static final int MOST_EXAMPLES = 10;
   private static final int MOST_RANGES = 100_000;
 
   private record Send(int producer, long seq) {}
@@ -45,8 +44,7 @@ public final class RetentionCheck implements Consumer<MessagesTrimmed> {
   private final Queue<Range> trimmed = new ConcurrentLinkedQueue<>();
   private final AtomicLong ranges = new AtomicLong();
   private final AtomicLong trimmedMessages = new AtomicLong();
-  private final List<String> problems = new ArrayList<>();
-  private long lost;
+  private final Promise kept = new Promise("no message that is younger than its retention is lost");
   private long trimmedUnread;
   private long readOfReplicas;
 
@@ -62,7 +60,7 @@ public final class RetentionCheck implements Consumer<MessagesTrimmed> {
       var before =
           acked.put(new Place(ok.queue(), ok.offset()), new Acked(send, invoked.get(send)));
       if (before != null) {
-        lost(
+        kept.report(
             "two messages were acknowledged at the same offset: " + before.send() + " and " + send);
       }
     } else if (event instanceof Event.Delivered one) {
@@ -106,7 +104,8 @@ public final class RetentionCheck implements Consumer<MessagesTrimmed> {
           if (got == null && trimmed.stream().anyMatch(range -> wasOld(range, place, message))) {
             trimmedUnread++;
           } else if (!message.send().equals(got)) {
-            lost("the reader, at %s: expected %s, found %s".formatted(place, message.send(), got));
+            kept.report(
+                "the reader, at %s: expected %s, found %s".formatted(place, message.send(), got));
           }
         });
   }
@@ -130,7 +129,7 @@ public final class RetentionCheck implements Consumer<MessagesTrimmed> {
         (place, message) -> {
           Stored one = there.get(place);
           if (one == null ? isYoung(message, reading.readNanos()) : !isIt(one, message.send())) {
-            lost(
+            kept.report(
                 "replica %s, at %s: expected %s, found %s"
                     .formatted(reading.replica(), place, message.send(), one));
           }
@@ -142,21 +141,9 @@ public final class RetentionCheck implements Consumer<MessagesTrimmed> {
     return one.intact() && one.producer() == send.producer() && one.seq() == send.seq();
   }
 
-  private void lost(String what) {
-    lost++;
-    if (problems.size() < MOST_EXAMPLES) {
-      problems.add(what);
-    }
-  }
-
   /** One line for all errors, and some examples; empty if every promise held. */
   public List<String> problems() {
-    var lines = new ArrayList<String>();
-    if (lost > 0) {
-      lines.add("BROKEN: " + lost + " messages that were younger than their retention are lost");
-      problems.forEach(example -> lines.add("  " + example));
-    }
-    return lines;
+    return kept.problems();
   }
 
   long acked() {

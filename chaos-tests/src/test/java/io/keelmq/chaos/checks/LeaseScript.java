@@ -169,7 +169,8 @@ final class LeaseScript {
                 new ConsumerGroupRules(
                     FIFO, "fifo", 1, 1, true, MAX_ATTEMPTS, LEASE_MILLIS, MAX_IN_FLIGHT)),
             catalog,
-            new Timeline(WALL, pauses));
+            new Timeline(WALL, pauses),
+            0);
     events.forEach(verdict::event);
     dead.forEach(
         (group, offsets) ->

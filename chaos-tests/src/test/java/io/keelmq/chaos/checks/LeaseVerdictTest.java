@@ -367,6 +367,6 @@ class LeaseVerdictTest extends LeaseVerdictFixture {
   void refusesAHistoryOfAConsumerThatNeverJoined() {
     script.at(0).sends(PLAIN, 1).took(7, PLAIN, 0, 1);
 
-    assertTrue(script.verdict().problems().get(0).startsWith("the history is broken"));
+    assertTrue(script.verdict().problems().get(0).startsWith("BROKEN: the history is well-formed"));
   }
 }

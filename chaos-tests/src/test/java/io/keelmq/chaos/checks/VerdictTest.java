@@ -246,7 +246,7 @@ class VerdictTest {
   void refusesAHistoryThatContradictsItself() {
     history.add(new Event.Ok(0, 0, 0, 0, 9_999));
 
-    assertTrue(verdict().problems().get(0).startsWith("the history is broken"));
+    assertTrue(verdict().problems().get(0).startsWith("BROKEN: the history is well-formed"));
   }
 
   private Verdict verdict() {

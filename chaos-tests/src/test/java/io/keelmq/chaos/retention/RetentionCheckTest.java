@@ -57,7 +57,7 @@ class RetentionCheckTest {
   private void assertLost(int count) {
     List<String> problems = judge.problems();
     assertTrue(
-        problems.get(0).startsWith("BROKEN: " + count + " messages that were younger"),
+        problems.get(0).endsWith("younger than its retention is lost (" + count + " times)"),
         problems::toString);
   }
 
