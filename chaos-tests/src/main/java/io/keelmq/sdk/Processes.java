@@ -1,5 +1,7 @@
 package io.keelmq.sdk;
 
+import io.keelmq.local.ChildProcess;
+import io.keelmq.local.SystemCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,20 +17,7 @@ public final class Processes {
 
   /** Whether a command such as {@code go version} ends with exit code 0. */
   public static boolean answers(String... command) {
-    try {
-      Process process =
-          new ProcessBuilder(command)
-              .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-              .start();
-      boolean ended = process.waitFor(30, TimeUnit.SECONDS);
-      process.destroyForcibly();
-      return ended && process.exitValue() == 0;
-    } catch (IOException e) {
-      return false;
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    return SystemCommand.run(command).isEmpty();
   }
 
   /**
@@ -54,10 +43,15 @@ public final class Processes {
       if (!ended || process.exitValue() != 0) {
         String how = ended ? "exit code " + process.exitValue() : "no end in " + deadline;
         throw new IllegalStateException(
-            "%s: %s%n%s%n%s".formatted(String.join(" ", command), how, tail(output), tail(log)));
+            "%s: %s%n%s%n%s"
+                .formatted(
+                    String.join(" ", command),
+                    how,
+                    ChildProcess.tail(output),
+                    ChildProcess.tail(log)));
       }
     } finally {
-      kill(process);
+      ChildProcess.kill(process);
     }
     return Files.readAllLines(output);
   }
@@ -69,18 +63,5 @@ public final class Processes {
         new ProcessBuilder(command).directory(folder.toFile()).redirectError(log.toFile());
     builder.environment().putAll(environment);
     return builder;
-  }
-
-  /** Kills the process and its descendants. What they have written can still be read. */
-  public static void kill(Process process) {
-    process.descendants().forEach(ProcessHandle::destroyForcibly);
-    // Process.destroyForcibly would also close the pipes.
-    process.toHandle().destroyForcibly();
-  }
-
-  /** The last lines of a file. */
-  static String tail(Path file) throws IOException {
-    List<String> lines = Files.readAllLines(file);
-    return String.join("\n", lines.subList(Math.max(0, lines.size() - 30), lines.size()));
   }
 }

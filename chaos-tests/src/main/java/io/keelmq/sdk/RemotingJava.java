@@ -89,32 +89,19 @@ public enum RemotingJava {
     // A folder of its own, because another JVM may compile or run the same program.
     Path parent = Files.createDirectories(Toolchain.BUILD.resolve(tool));
     Path folder = Files.createTempDirectory(parent, mainClass);
-    var javac = new ArrayList<>(List.of(jdk("javac")));
+    var javac = new ArrayList<>(List.of(Toolchain.jdk("javac")));
     Distribution.QUICK_START.forEach(option -> javac.add("-J" + option));
     javac.addAll(List.of("-Xlint:all,-path,-classfile", "-Werror", "-encoding", "UTF-8"));
     javac.addAll(List.of("-proc:none", "-d", folder.toString(), "-cp", jars));
     String sources = SOURCES + File.pathSeparator + source.getParent();
     javac.addAll(List.of("-sourcepath", sources, source.toString()));
     Processes.run(folder, Map.of(), folder.resolve("javac.log"), COMPILE_WITHIN, javac);
-    return java(folder, jars, mainClass);
-  }
-
-  /** The client writes its logs and the offsets of broadcast consumers to the folder. */
-  private static List<String> java(Path folder, String jars, String mainClass) {
-    var command = new ArrayList<>(List.of(jdk("java")));
-    command.addAll(Distribution.QUICK_START);
-    command.addAll(
-        List.of(
-            "-Xmx256m",
-            "--add-opens=java.base/java.nio=ALL-UNNAMED",
-            "-Duser.home=" + folder,
-            "-cp",
-            folder + File.pathSeparator + jars,
-            mainClass));
-    return command;
-  }
-
-  private static String jdk(String program) {
-    return Path.of(System.getProperty("java.home"), "bin", program).toString();
+    // The client writes its logs and the offsets of broadcast consumers to its home folder.
+    return Toolchain.javaCommand(
+        "--add-opens=java.base/java.nio=ALL-UNNAMED",
+        "-Duser.home=" + folder,
+        "-cp",
+        folder + File.pathSeparator + jars,
+        mainClass);
   }
 }

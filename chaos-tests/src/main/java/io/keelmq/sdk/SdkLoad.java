@@ -1,6 +1,7 @@
 package io.keelmq.sdk;
 
 import io.keelmq.chaos.checks.Event.Call;
+import io.keelmq.chaos.workload.History;
 import io.keelmq.client.HeldMessage;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
@@ -14,6 +15,7 @@ import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,13 +23,14 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /**
  * Programs that send messages of all types and consume them with push and simple consumers, while a
@@ -133,14 +136,8 @@ public final class SdkLoad implements AutoCloseable {
       return new Client(
           OWN,
           Optional.empty(),
-          List.of(
-              Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-              "-Xmx256m",
-              "-XX:TieredStopAtLevel=1",
-              "-XX:+UseSerialGC",
-              "-cp",
-              System.getProperty("java.class.path"),
-              KeelFaults.class.getName()));
+          Toolchain.javaCommand(
+              "-cp", System.getProperty("java.class.path"), KeelProgram.class.getName()));
     }
 
     /** The same client, started through another program such as {@code nsenter}. */
@@ -159,11 +156,9 @@ public final class SdkLoad implements AutoCloseable {
   private final List<String> topics = new ArrayList<>();
   private final List<String> liteParents = new ArrayList<>();
   private final StoredCopies stored = new StoredCopies();
-  private final Map<String, SdkProgram> programs = new LinkedHashMap<>();
 
-  SdkLoad(LocalCluster cluster, KeelClient client, Duration requestTimeout) {
-    this(cluster, client, requestTimeout, 1, Toolchain.BUILD);
-  }
+  /** The progress line reads it from another thread. */
+  private final Map<String, SdkProgram> programs = new ConcurrentSkipListMap<>();
 
   /**
    * @param slowdown multiplies the pauses between sends; with 1, a program sends 50 messages a
@@ -228,21 +223,32 @@ public final class SdkLoad implements AutoCloseable {
    *
    * @throws IllegalStateException if it does not work in time
    */
-  public void visit(String name, Client kind, Duration within) throws IOException {
+  public void visit(String name, Client kind, Duration within) {
     try (SdkProgram program = start(name, kind, /* usesLiteTopics= */ false)) {
       program.await("open", within);
-      boolean works = Waiting.until(within, () -> program.history().worksSince(0));
+      boolean works = Waiting.until(within, () -> program.verdict().worksSince(0));
       program.stopSending();
       program.await("stopped", within);
-      if (!works || !Waiting.until(within, program.history()::isDrained)) {
+      if (!works || !Waiting.until(within, program.verdict()::isDrained)) {
         throw new IllegalStateException(
             "%s did not send and receive within %s".formatted(name, within));
       }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
-  public SdkHistory history(String program) {
+  public History history(String program) {
     return programs.get(program).history();
+  }
+
+  public SdkVerdict verdict(String program) {
+    return programs.get(program).verdict();
+  }
+
+  /** The sum of a figure over all programs. */
+  public long sum(ToLongFunction<SdkVerdict> figure) {
+    return programs.values().stream().map(SdkProgram::verdict).mapToLong(figure).sum();
   }
 
   public boolean isAlive(String program) {
@@ -260,7 +266,7 @@ public final class SdkLoad implements AutoCloseable {
               .mapToLong(QueueProgress::getLeased)
               .sum();
     }
-    return Math.max(leased, history(program).inFlight());
+    return Math.max(leased, verdict(program).inFlight());
   }
 
   /** Those that can move between broker groups. */
@@ -279,7 +285,7 @@ public final class SdkLoad implements AutoCloseable {
         (name, program) -> {
           program.await("open", WITHIN);
           for (String kind : SENDS) {
-            if (!Waiting.until(WITHIN, () -> program.history().hasSentAfter(kind, nowMillis))) {
+            if (!Waiting.until(WITHIN, () -> program.verdict().hasSentAfter(kind, nowMillis))) {
               throw new IllegalStateException(
                   "%s made no progress with %s within %s".formatted(name, kind, WITHIN));
             }
@@ -289,8 +295,8 @@ public final class SdkLoad implements AutoCloseable {
 
   public void stopSending() {
     List<SdkProgram> sending =
-        programs.values().stream().filter(program -> !program.history().has("stopped")).toList();
-    sending.stream().filter(SdkProgram::isAlive).forEach(SdkProgram::stopSending);
+        programs.values().stream().filter(program -> !program.verdict().has("stopped")).toList();
+    sending.forEach(SdkProgram::stopSending);
     sending.forEach(program -> program.await("stopped", WITHIN));
   }
 
@@ -324,7 +330,7 @@ public final class SdkLoad implements AutoCloseable {
     // The verdict reports messages that are still missing.
     Waiting.until(
         drainWithin,
-        () -> programs.values().stream().allMatch(program -> program.history().isDrained()));
+        () -> programs.values().stream().allMatch(program -> program.verdict().isDrained()));
     close();
     topics.forEach(topic -> stored.read(client, topic));
     liteParents.forEach(topic -> stored.read(client, topic));
@@ -332,10 +338,11 @@ public final class SdkLoad implements AutoCloseable {
     var figures = new ArrayList<Json>();
     programs.forEach(
         (name, program) -> {
-          var verdict = new SdkVerdict(program.history(), stored.of(prefix(name)));
-          verdict.broken().forEach(text -> broken.add(name + ": " + text));
+          SdkVerdict verdict = program.verdict();
+          Map<String, Integer> copies = stored.of(prefix(name));
+          verdict.broken(copies).forEach(text -> broken.add(name + ": " + text));
           verdict
-              .notFound()
+              .notFound(copies)
               .forEach(key -> broken.add(name + ": delivered and not in the log: " + key));
           List<Call> failed =
               mustSucceed.apply(name).stream()

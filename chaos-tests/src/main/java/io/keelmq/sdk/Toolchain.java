@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -25,77 +24,10 @@ import java.util.stream.Stream;
  * the programs are copied to the build's folder. Thread-safe.
  */
 public enum Toolchain {
-  JAVA {
-    /** Maven has copied the SDK to the folder. */
-    @Override
-    void fetch() {
-      if (!Files.exists(jar(JAVA_VERSION))) {
-        throw new MissingTool(jar(JAVA_VERSION) + ", which `mvn package` copies");
-      }
-    }
-
-    @Override
-    List<String> program(Path source) {
-      throw new IllegalStateException("needs a version: see java()");
-    }
-
-    @Override
-    List<String> program(String name, String javaVersion) {
-      String type = "Sdk" + name.substring(0, 1).toUpperCase(Locale.ROOT) + name.substring(1);
-      return java(javaVersion, folder().resolve(type + ".java"));
-    }
-  },
-
-  NODE {
-    @Override
-    void fetch() throws IOException, InterruptedException {
-      require("node", "--version");
-      Path packages = CachedTool.folder("sdk-node").resolve("node_modules");
-      Path link = folder().resolve("node_modules");
-      // The program of another JVM may be reading through the link.
-      if (!Files.isSymbolicLink(link) || !Files.readSymbolicLink(link).equals(packages)) {
-        ClusterFolder.deleteTree(link);
-        // Remains if its target is gone.
-        Files.deleteIfExists(link);
-        Files.createSymbolicLink(link, packages);
-      }
-    }
-
-    @Override
-    List<String> program(Path source) {
-      return List.of("node", source.toString());
-    }
-  },
-
-  PYTHON {
-    @SuppressWarnings("ImmutableEnumChecker") // Set once, under the lock of prepare().
-    private Path python;
-
-    @Override
-    void fetch() throws IOException, InterruptedException {
-      python = CachedTool.folder("sdk-python").resolve("bin/python");
-    }
-
-    @Override
-    List<String> program(Path source) {
-      return List.of(python.toString(), source.toString());
-    }
-  },
-
-  GO {
-    /** The build of a program fetches its dependencies into the cache of Go. */
-    @Override
-    void fetch() {
-      require("go", "version");
-    }
-
-    @Override
-    List<String> program(Path source) throws IOException, InterruptedException {
-      Path binary = folder().resolve(source.getFileName().toString().replace(".go", ""));
-      CachedTool.install(folder(), "go", "build", "-o", binary.toString(), source.toString());
-      return List.of(binary.toString());
-    }
-  };
+  JAVA,
+  NODE,
+  PYTHON,
+  GO;
 
   /** The folder {@code chaos-tests} of a checkout. Tests run in it. */
   static final Path MODULE = Path.of(System.getProperty("keelmq.module", "")).toAbsolutePath();
@@ -111,28 +43,40 @@ public enum Toolchain {
 
   private static final Path TRUSTED = BUILD.resolve("trusted.pem");
 
-  private static final Set<Toolchain> PREPARED = ConcurrentHashMap.newKeySet();
-
-  abstract void fetch() throws IOException, InterruptedException;
-
-  /** The command that runs a program. Builds it if necessary. */
-  abstract List<String> program(Path source) throws IOException, InterruptedException;
+  /** The prepared toolchains, each with the place of its SDK. */
+  private static final Map<Toolchain, Path> PREPARED = new ConcurrentHashMap<>();
 
   /**
-   * The command that runs a program of {@code src/test/sdk}.
+   * The command that runs a program of {@code src/test/sdk}. Builds it if necessary.
    *
    * @param name scenarios, lite, faults, starts, credentials or teams
    * @param javaVersion of the Java SDK; the others have their version in their sources
    */
   List<String> program(String name, String javaVersion) throws IOException, InterruptedException {
-    String ending =
-        switch (this) {
-          case NODE -> ".js";
-          case PYTHON -> ".py";
-          case GO -> ".go";
-          case JAVA -> ".java";
-        };
-    return program(folder().resolve(name + ending));
+    return switch (this) {
+      case JAVA -> {
+        String type = "Sdk" + name.substring(0, 1).toUpperCase(Locale.ROOT) + name.substring(1);
+        yield java(javaVersion, folder().resolve(type + ".java"));
+      }
+      case NODE -> program(folder().resolve(name + ".js"));
+      case PYTHON -> program(folder().resolve(name + ".py"));
+      case GO -> program(folder().resolve(name + ".go"));
+    };
+  }
+
+  /** The same for any source file. */
+  List<String> program(Path source) throws IOException, InterruptedException {
+    return switch (this) {
+      case JAVA -> java(JAVA_VERSION, source);
+      case NODE -> List.of("node", source.toString());
+      case PYTHON ->
+          List.of(PREPARED.get(this).resolve("bin/python").toString(), source.toString());
+      case GO -> {
+        Path binary = folder().resolve(source.getFileName().toString().replace(".go", ""));
+        CachedTool.install(folder(), "go", "build", "-o", binary.toString(), source.toString());
+        yield List.of(binary.toString());
+      }
+    };
   }
 
   /** Prepares the SDK, and returns the command of a program. */
@@ -151,17 +95,20 @@ public enum Toolchain {
 
   /** The command that runs a Java program with a version of the SDK. */
   static List<String> java(String version, Path source) {
-    var command = new ArrayList<String>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    return javaCommand(
+        "-Duser.home=" + JAVA.home(), "-cp", jar(version).toString(), source.toString());
+  }
+
+  /** The command of a small JVM that starts quickly. */
+  static List<String> javaCommand(String... arguments) {
+    var command = new ArrayList<>(List.of(jdk("java"), "-Xmx256m"));
     command.addAll(Distribution.QUICK_START);
-    command.addAll(
-        List.of(
-            "-Xmx256m",
-            "-Duser.home=" + JAVA.home(),
-            "-cp",
-            jar(version).toString(),
-            source.toString()));
+    command.addAll(List.of(arguments));
     return command;
+  }
+
+  static String jdk(String program) {
+    return Path.of(System.getProperty("java.home"), "bin", program).toString();
   }
 
   static Path jar(String version) {
@@ -214,7 +161,7 @@ public enum Toolchain {
    * language or its SDK is unavailable.
    */
   synchronized void prepare() throws IOException, InterruptedException {
-    if (PREPARED.contains(this)) {
+    if (PREPARED.containsKey(this)) {
       return;
     }
     if (!Files.isDirectory(SOURCES)) {
@@ -229,9 +176,8 @@ public enum Toolchain {
       // Released when the channel is closed.
       channel.lock();
       copySources();
-      fetch();
+      PREPARED.put(this, fetch());
     }
-    PREPARED.add(this);
   }
 
   private void copySources() throws IOException {
@@ -243,6 +189,40 @@ public enum Toolchain {
         }
       }
     }
+  }
+
+  /** Fetches the SDK, if necessary, and returns its place. */
+  Path fetch() throws IOException, InterruptedException {
+    return switch (this) {
+      case JAVA -> {
+        if (!Files.exists(jar(JAVA_VERSION))) {
+          throw new MissingTool(jar(JAVA_VERSION) + ", which `mvn package` copies");
+        }
+        yield folder();
+      }
+      case NODE -> {
+        require("node", "--version");
+        yield link(CachedTool.folder("sdk-node").resolve("node_modules"));
+      }
+      case PYTHON -> CachedTool.folder("sdk-python");
+      case GO -> {
+        // The build of a program fetches its dependencies into the cache of Go.
+        require("go", "version");
+        yield folder();
+      }
+    };
+  }
+
+  private Path link(Path packages) throws IOException {
+    Path link = folder().resolve("node_modules");
+    // The program of another JVM may be reading through the link.
+    if (!Files.isSymbolicLink(link) || !Files.readSymbolicLink(link).equals(packages)) {
+      ClusterFolder.deleteTree(link);
+      // The link remains if its target is gone.
+      Files.deleteIfExists(link);
+      Files.createSymbolicLink(link, packages);
+    }
+    return link;
   }
 
   List<String> run(String name, Duration deadline, List<String> command, String... arguments)

@@ -9,6 +9,7 @@ import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.faults.ReplicaDigests;
 import io.keelmq.chaos.workload.History;
+import io.keelmq.chaos.workload.Lane;
 import io.keelmq.chaos.workload.Workload;
 import io.keelmq.chaos.workload.WorkloadOptions;
 import io.keelmq.client.Admin;
@@ -134,8 +135,15 @@ class BackupTest {
       fillLiteTopic(client.admin());
       client.admin().createTopic(LOAD, WORKLOAD.queues());
       consumeSome(client);
-      var workload = new Workload(client, LOAD, WORKLOAD, history, seed);
-      var faults = new Faults(cluster, workload::oks, seed);
+      var workload =
+          new Workload(
+              client,
+              Lane.only(LOAD, WORKLOAD.queues()),
+              WORKLOAD,
+              history,
+              seed,
+              Workload.MUST_RETAIN);
+      var faults = new Faults(cluster, client, workload::oks, seed);
       try (workload) {
         workload.start();
         faults.awaitMoreOks(2_000, OPEN);

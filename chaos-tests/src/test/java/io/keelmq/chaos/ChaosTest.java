@@ -81,7 +81,7 @@ class ChaosTest {
                 faults.awaitMoreOks(faults.draw(500, 1_500), PROGRESS);
                 List<Node> brokers = faults.cluster().brokers();
                 faults.kill(brokers);
-                faults.startAll(brokers);
+                faults.startAll(brokers, LocalCluster.START_DEADLINE);
               }
               faults.awaitMoreOks(500, PROGRESS);
             });

@@ -48,7 +48,7 @@ class DiskErrorTest {
 
     ChaosResult result = new ChaosRun(cluster.start(), FailingDisks.plan(seed, 1)).run(disks::run);
 
-    System.out.println(result.text() + "\n" + figures.text());
+    System.out.println(result.text() + "\n" + figures.json());
     assertTrue(result.holds(), result::text);
     assertEquals(0, result.counts().failed() + result.counts().unknown(), result::text);
   }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.keelmq.chaos.disks.DiskFigures;
 import io.keelmq.chaos.disks.FullDisks;
+import io.keelmq.chaos.faults.Tmpfs;
 import io.keelmq.chaos.run.ChaosResult;
 import io.keelmq.chaos.run.ChaosRun;
 import io.keelmq.local.ClusterFolder;
@@ -34,15 +35,16 @@ class FullDiskTest {
             .toAbsolutePath();
     Seed seed = new Seed(Seeds.one(1));
     var figures = new DiskFigures();
-    try (FullDisks disks = FullDisks.mount(dir, figures)) {
+    try (var disks = Tmpfs.mountData(dir, FullDisks.MEBIBYTES)) {
       assumeTrue(
           disks.problem().isEmpty(),
           () -> "SKIPPED: no file system could be mounted: " + disks.problem());
       var options = FullDisks.settings(ClusterOptions.onFreePorts(dir, seed));
 
-      ChaosResult result = new ChaosRun(options, FullDisks.plan(seed)).run(disks::run);
+      ChaosResult result =
+          new ChaosRun(options, FullDisks.plan(seed)).run(new FullDisks(disks, figures)::run);
 
-      System.out.println(result.text() + "\n" + figures.text());
+      System.out.println(result.text() + "\n" + figures.json());
       assertTrue(result.holds(), result::text);
       assertEquals(0, result.counts().failed() + result.counts().unknown(), result::text);
       ClusterFolder.delete(dir);

@@ -15,6 +15,7 @@ import io.keelmq.embedded.Cut;
 import io.keelmq.embedded.Cut.Link;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
+import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Seed;
@@ -170,7 +171,10 @@ class PartitionTest {
     var workload = new WorkloadOptions(1, 8, 4, bytes, bytes, 30, 64, Duration.ofSeconds(5));
 
     ChaosResult result =
-        new ChaosRun(cluster, new ChaosPlan("early", seed, workload, SENDS, 1, READ))
+        new ChaosRun(
+                cluster,
+                new ChaosPlan("early", seed, workload, SENDS, 1)
+                    .withDeadlines(READ, LocalCluster.START_DEADLINE))
             .run(
                 given -> {
                   faults = given;

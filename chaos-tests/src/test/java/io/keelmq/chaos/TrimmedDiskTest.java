@@ -8,13 +8,14 @@ import io.keelmq.chaos.faults.ReplicaReading;
 import io.keelmq.chaos.faults.Tmpfs;
 import io.keelmq.chaos.retention.RetentionCheck;
 import io.keelmq.chaos.workload.History;
+import io.keelmq.chaos.workload.Lane;
 import io.keelmq.chaos.workload.Workload;
 import io.keelmq.chaos.workload.WorkloadOptions;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.ClientBootstrap;
 import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.ClusterOptions;
-import io.keelmq.local.KillOnExit;
+import io.keelmq.local.ExitHook;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ReachedLevels;
@@ -56,13 +57,10 @@ class TrimmedDiskTest {
                 System.getProperty("chaos.dir", "target/chaos"),
                 "trimmed-disk-" + Long.toString(System.currentTimeMillis(), 36))
             .toAbsolutePath();
-    List<Tmpfs> disks = Tmpfs.mountData(dir, DISK_MEBIBYTES);
-    try {
-      String problem = Tmpfs.problem(disks);
+    try (var disks = Tmpfs.mountData(dir, DISK_MEBIBYTES)) {
+      String problem = disks.problem();
       assumeTrue(problem.isEmpty(), () -> "SKIPPED: no file system could be mounted: " + problem);
       run(dir);
-    } finally {
-      disks.forEach(Tmpfs::close);
     }
   }
 
@@ -82,7 +80,7 @@ class TrimmedDiskTest {
                     KEEP.toSeconds() + "s"));
     var load = new WorkloadOptions(2, 8, 2, BODY_BYTES, BODY_BYTES, 100, 128, DEADLINE);
     LocalCluster cluster = LocalCluster.create(options, new ClientBootstrap());
-    var guard = new KillOnExit(cluster);
+    var guard = new ExitHook(cluster::killEverything);
     try {
       cluster.start(DEADLINE);
       try (var client = KeelClient.connect(cluster.endpoints());
@@ -90,7 +88,8 @@ class TrimmedDiskTest {
               History.create(dir.resolve("logs").resolve("history.bin"), System::nanoTime)) {
         ReachedLevels.await(client, DEADLINE);
         client.admin().createTopic(TOPIC, load.queues());
-        var workload = new Workload(client, TOPIC, load, history, seed, judge);
+        var workload =
+            new Workload(client, Lane.only(TOPIC, load.queues()), load, history, seed, judge);
         try (workload) {
           workload.start();
           sendAndRead(cluster, workload, history);
@@ -125,7 +124,7 @@ class TrimmedDiskTest {
             DEADLINE, () -> workload.delivered() + judge.trimmedMessages() >= workload.oks()),
         () -> workload.delivered() + " delivered, " + judge.trimmedMessages() + " deleted");
 
-    history.replaySoFar(judge::event);
+    history.replay(judge::event);
     judge.judgeReader();
     readings.forEach(judge::judgeReplica);
     assertEquals(List.of(), judge.problems());

@@ -100,7 +100,7 @@ class VersionTest {
       assertTrue(server.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS), "the server still runs");
       return Files.readAllLines(log).get(0);
     } finally {
-      Processes.kill(server);
+      ChildProcess.kill(server);
     }
   }
 }

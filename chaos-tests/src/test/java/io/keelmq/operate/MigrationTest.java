@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.client.cli.CommandRun;
 import io.keelmq.client.json.JsonLine;
 import io.keelmq.embedded.KeelExtension;
+import io.keelmq.local.ChildProcess;
 import io.keelmq.local.Distribution;
 import io.keelmq.manual.Page;
 import io.keelmq.sdk.CachedTool;
@@ -343,7 +344,7 @@ class MigrationTest {
   }
 
   private static void kill(Process process) {
-    Processes.kill(process);
+    ChildProcess.kill(process);
     process.onExit().join();
   }
 }

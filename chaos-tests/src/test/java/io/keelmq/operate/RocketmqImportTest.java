@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.client.MessagePlace;
 import io.keelmq.embedded.KeelExtension;
+import io.keelmq.local.ChildProcess;
 import io.keelmq.local.Distribution;
 import io.keelmq.sdk.CachedTool;
 import io.keelmq.sdk.Processes;
@@ -168,7 +169,7 @@ class RocketmqImportTest {
       assertEquals(expected, process.exitValue(), output);
       return output;
     } finally {
-      Processes.kill(process);
+      ChildProcess.kill(process);
     }
   }
 

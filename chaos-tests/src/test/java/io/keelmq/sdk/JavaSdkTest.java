@@ -99,7 +99,8 @@ class JavaSdkTest {
 
   @Test
   void sendsAndConsumesThroughAKillOfTheLeader() throws Exception {
-    try (var load = new SdkLoad(cluster, client, SdkLoad.BUSY_MACHINE_TIMEOUT)) {
+    try (var load =
+        new SdkLoad(cluster, client, SdkLoad.BUSY_MACHINE_TIMEOUT, 1, Toolchain.BUILD)) {
       load.start(SdkLoad.Client.of(Toolchain.JAVA));
       load.awaitSends();
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.keelmq.local.ChildProcess;
 import io.keelmq.local.Node;
 import io.keelmq.local.Waiting;
 import java.io.IOException;
@@ -44,10 +45,10 @@ final class RemotingDoc {
     try {
       Waiting.until(RECEIVE_WITHIN, () -> has(output, expected) || !process.isAlive());
     } finally {
-      Processes.kill(process);
+      ChildProcess.kill(process);
     }
     if (!has(output, expected)) {
-      fail(expected + " is not in " + Processes.tail(output));
+      fail(expected + " is not in " + ChildProcess.tail(output));
     }
   }
 

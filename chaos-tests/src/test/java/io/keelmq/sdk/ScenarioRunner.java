@@ -3,6 +3,7 @@ package io.keelmq.sdk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.local.ChildProcess;
 import io.keelmq.local.Waiting;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -84,7 +85,7 @@ final class ScenarioRunner {
         request.get();
       }
     } finally {
-      Processes.kill(process);
+      ChildProcess.kill(process);
     }
     return new Observations(run.client(), run.name(), run.scenarios(), output);
   }

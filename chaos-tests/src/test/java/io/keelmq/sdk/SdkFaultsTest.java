@@ -210,7 +210,7 @@ class SdkFaultsTest {
       Collections.shuffle(all, random);
       List<String> some = all.subList(0, 1 + random.nextInt(groups));
       for (String topic : load.topics()) {
-        faults.moveQueues(client, topic, some);
+        faults.moveQueues(topic, some);
       }
       Waiting.pause(EVERY);
       injected++;
@@ -243,7 +243,7 @@ class SdkFaultsTest {
   /** Restarts all nodes, as an upgrade does. */
   private void restartAll(long endNanos) {
     do {
-      faults.restartInTurn(client, BETWEEN_RESTARTS);
+      faults.restartInTurn(BETWEEN_RESTARTS);
       injected += cluster.nodes().size();
     } while (System.nanoTime() - endNanos < 0);
   }
@@ -337,7 +337,7 @@ class SdkFaultsTest {
 
     @Override
     public long oks() {
-      return sdks.stream().mapToLong(sdk -> load.history(sdk.name()).sent()).sum();
+      return load.sum(SdkVerdict::sent);
     }
 
     @Override

@@ -40,7 +40,7 @@ class SdkUpgradeTest {
       LocalCluster cluster = scratch.cluster();
       cluster.start(LocalCluster.START_DEADLINE);
       try (var client = KeelClient.connect(cluster.endpoints());
-          var load = new SdkLoad(cluster, client, SdkLoad.DEFAULT_TIMEOUT)) {
+          var load = new SdkLoad(cluster, client, SdkLoad.DEFAULT_TIMEOUT, 1, Toolchain.BUILD)) {
         load.start(SdkLoad.Client.of(Toolchain.JAVA));
 
         upgrade(cluster, client, load);

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.chaos.checks.Event;
+import io.keelmq.chaos.faults.Fault;
 import io.keelmq.chaos.report.Episode;
-import io.keelmq.chaos.run.Fault;
 import io.keelmq.chaos.workload.History;
 import io.keelmq.sdk.SdkVerdict.Outage;
 import java.io.IOException;
@@ -26,27 +26,35 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Goal: the verdict accepts every valid history and reports every violation. */
 class SdkVerdictTest {
 
-  @AutoClose private History file;
-  private SdkHistory history;
+  @AutoClose private History history;
 
   @BeforeEach
   void open(@TempDir Path folder) throws IOException {
-    file = History.create(folder.resolve("history.bin"), () -> 0);
-    history = new SdkHistory(file);
+    history = History.create(folder.resolve("history.bin"), () -> 0);
+  }
+
+  private void line(String line) {
+    history.add(now -> Event.ofLine(line, now));
+  }
+
+  private SdkVerdict verdict() {
+    var verdict = new SdkVerdict();
+    history.replay(verdict::event);
+    return verdict;
   }
 
   private SdkVerdictTest call(String kind, String key, String result) {
-    history.line(String.join("\t", "call", kind, key, "1000", "250", result));
+    line(String.join("\t", "call", kind, key, "1000", "250", result));
     return this;
   }
 
   private SdkVerdictTest got(String consumer, String key) {
-    history.line(String.join("\t", "got", consumer, key, "2000"));
+    line(String.join("\t", "got", consumer, key, "2000"));
     return this;
   }
 
   private List<String> broken(Map<String, Integer> stored) {
-    return new SdkVerdict(history, stored).broken();
+    return verdict().broken(stored);
   }
 
   @Test
@@ -57,13 +65,13 @@ class SdkVerdictTest {
     call("send-delay", "recall-4", "ok").call("recall", "recall-4", "ok");
     call("send-normal", "normal-0", "failed");
 
-    var verdict = new SdkVerdict(history, Map.of("fifo-0-0", 1, "fifo-0-1", 1));
+    var verdict = verdict();
 
-    assertEquals(List.of(), verdict.broken());
-    assertEquals(1, verdict.failures("send-normal"));
-    assertEquals(1, verdict.failures("ack"));
+    assertEquals(List.of(), verdict.broken(Map.of("fifo-0-0", 1, "fifo-0-1", 1)));
+    assertEquals(1, verdict.failuresOutside(List.of(), "send-normal").size());
+    assertEquals(1, verdict.failuresOutside(List.of(), "ack").size());
     assertTrue(verdict.json("x").toString().contains("\"failed\":{\"ack\":1,\"send-normal\":1}"));
-    assertTrue(history.isDrained());
+    assertTrue(verdict().isDrained());
   }
 
   @Test
@@ -72,7 +80,7 @@ class SdkVerdictTest {
     var during = List.of(new Outage(1_250, 2_000));
     var beforeAndAfter = List.of(new Outage(0, 999), new Outage(1_251, 2_000));
 
-    var verdict = new SdkVerdict(history, Map.of());
+    var verdict = verdict();
 
     assertEquals(List.of(), verdict.failuresOutside(during, "send-normal"));
     assertEquals(1, verdict.failuresOutside(beforeAndAfter, "send-normal").size());
@@ -82,7 +90,7 @@ class SdkVerdictTest {
   void reportsADeliveredMessageThatIsNotInTheLog() {
     got("push", "normal-0").got("push", "normal-1");
 
-    assertEquals(List.of("normal-1"), new SdkVerdict(history, Map.of("normal-0", 1)).notFound());
+    assertEquals(List.of("normal-1"), verdict().notFound(Map.of("normal-0", 1)));
   }
 
   @Test
@@ -90,7 +98,7 @@ class SdkVerdictTest {
     call("send-normal", "normal-0", "ok");
 
     assertEquals(List.of("sent and never delivered: normal-0"), broken(Map.of()));
-    assertTrue(!history.isDrained());
+    assertTrue(!verdict().isDrained());
   }
 
   @Test
@@ -105,13 +113,13 @@ class SdkVerdictTest {
   @Test
   void countsUndeliveredMessagesAsInFlightUnlessTheyAwaitATransactionCheck() {
     call("send-fifo", "fifo-0-0", "ok").call("send-transaction", "transaction-0", "ok");
-    assertEquals(1, history.inFlight());
+    assertEquals(1, verdict().inFlight());
 
     got("simple", "fifo-0-0");
-    assertEquals(0, history.inFlight());
+    assertEquals(0, verdict().inFlight());
 
     call("commit", "transaction-0", "ok");
-    assertEquals(1, history.inFlight());
+    assertEquals(1, verdict().inFlight());
   }
 
   @Test
@@ -119,9 +127,9 @@ class SdkVerdictTest {
     call("send-normal", "normal-0", "ok").got("push", "normal-0");
     call("send-delay", "delay-0", "ok").got("push", "delay-0");
 
-    assertEquals(1, history.late(1_250, 1_999));
-    assertEquals(0, history.late(1_250, 2_000));
-    assertEquals(0, history.late(1_249, 1_999));
+    assertEquals(1, verdict().late(1_250, 1_999));
+    assertEquals(0, verdict().late(1_250, 2_000));
+    assertEquals(0, verdict().late(1_249, 1_999));
   }
 
   @Test
@@ -139,15 +147,15 @@ class SdkVerdictTest {
   void aClientWorksOnlyIfAllProducersAndBothConsumersDo() {
     call("send-normal", "normal-0", "ok").got("push", "normal-0").got("simple", "fifo-0-0");
     call("send-fifo", "fifo-0-1", "failed");
-    assertTrue(!history.worksSince(0));
+    assertTrue(!verdict().worksSince(0));
 
     call("send-fifo", "fifo-0-2", "ok").call("send-delay", "delay-0", "ok");
     call("send-transaction", "transaction-0", "ok").call("commit", "transaction-0", "failed");
-    assertTrue(!history.worksSince(0));
+    assertTrue(!verdict().worksSince(0));
 
     call("commit", "transaction-1", "ok");
-    assertTrue(history.worksSince(0));
-    assertTrue(!history.worksSince(1_000));
+    assertTrue(verdict().worksSince(0));
+    assertTrue(!verdict().worksSince(1_000));
   }
 
   @Test
@@ -186,10 +194,10 @@ class SdkVerdictTest {
   void aRemotingClientWorksOnlyIfItsOrderlyConsumerDoes() {
     SdkLoad.mustSucceed("remoting").forEach(kind -> call(kind, "any-0", "ok"));
     got("push", "any-0");
-    assertTrue(!history.worksSince(0));
+    assertTrue(!verdict().worksSince(0));
 
     got("orderly", "fifo-0-0");
-    assertTrue(history.worksSince(0));
+    assertTrue(verdict().worksSince(0));
   }
 
   @ParameterizedTest
@@ -209,7 +217,7 @@ class SdkVerdictTest {
     var episode =
         new Episode(fault, "n1", 900, 950, 1_100, 2_000, OptionalLong.empty(), 0, 0, Map.of());
 
-    var verdict = new SdkVerdict(history, Map.of());
+    var verdict = verdict();
 
     assertEquals(
         kinds,
@@ -227,44 +235,44 @@ class SdkVerdictTest {
   void countsAFailureWithAHugeText() {
     call("send-normal", "normal-0", "€".repeat(100_000));
 
-    assertEquals(1, new SdkVerdict(history, Map.of()).failures("send-normal"));
+    assertEquals(1, verdict().failuresOutside(List.of(), "send-normal").size());
   }
 
   @Test
   void needsTenSuccessfulSendsAfterATime() {
-    history.line("call\tsend-normal\tearly\t5\t1\tok");
+    line("call\tsend-normal\tearly\t5\t1\tok");
     IntStream.range(0, 9).forEach(number -> call("send-normal", "normal-" + number, "ok"));
     call("send-normal", "normal-9", "failed");
-    assertFalse(history.hasSentAfter("send-normal", 999));
+    assertFalse(verdict().hasSentAfter("send-normal", 999));
 
     call("send-normal", "normal-10", "ok");
-    assertTrue(history.hasSentAfter("send-normal", 999));
-    assertFalse(history.hasSentAfter("send-normal", 1_000));
+    assertTrue(verdict().hasSentAfter("send-normal", 999));
+    assertFalse(verdict().hasSentAfter("send-normal", 1_000));
   }
 
   @Test
   void reportsAMessageThatOnlyOneReaderMisses() {
-    history.line("reader\tbroadcast");
-    history.line("reader\tassigning");
-    history.line("read\tassigning\tnormal-0");
+    line("reader\tbroadcast");
+    line("reader\tassigning");
+    line("read\tassigning\tnormal-0");
     call("send-normal", "normal-0", "ok").got("push", "normal-0");
     call("send-normal", "normal-1", "failed");
 
     assertEquals(
         List.of("the broadcast consumer missed 1 acknowledged messages, such as [normal-0]"),
         broken(Map.of()));
-    assertFalse(history.isDrained());
+    assertFalse(verdict().isDrained());
 
-    history.line("read\tbroadcast\tnormal-0");
+    line("read\tbroadcast\tnormal-0");
     assertEquals(List.of(), broken(Map.of()));
-    assertTrue(history.isDrained());
+    assertTrue(verdict().isDrained());
   }
 
   @Test
   void doesNotCountAReaderForTheConsumerGroup() {
-    history.line("reader\tbroadcast");
+    line("reader\tbroadcast");
     call("send-normal", "normal-0", "ok");
-    history.line("read\tbroadcast\tnormal-0");
+    line("read\tbroadcast\tnormal-0");
 
     assertEquals(List.of("sent and never delivered: normal-0"), broken(Map.of()));
   }
@@ -302,7 +310,6 @@ class SdkVerdictTest {
             Fault.KILL, "n1", 900, deadMillis, 1_100, 2_000, OptionalLong.empty(), 0, 0, Map.of());
     List<Outage> excuses = kill.excuse("remoting", "send-shared").stream().toList();
 
-    assertEquals(
-        reported, new SdkVerdict(history, Map.of()).failuresOutside(excuses, "send-shared").size());
+    assertEquals(reported, verdict().failuresOutside(excuses, "send-shared").size());
   }
 }

@@ -281,10 +281,4 @@ public final class ClusterCommand implements Runnable {
       return "restarted";
     }
   }
-
-  static PortPlan ports(Integer offset, boolean free) {
-    return free
-        ? new PortPlan.Free(Seed.fresh().random())
-        : new PortPlan.Offset(offset == null ? 0 : offset);
-  }
 }

@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -111,7 +110,9 @@ final class ClusterStartCommand implements Callable<Integer> {
             Distribution.find(),
             count,
             nameServers == null ? 2 : nameServers,
-            ClusterCommand.ports(portOffset, ports == Ports.free),
+            ports == Ports.free
+                ? new PortPlan.Free(Seed.fresh().random())
+                : new PortPlan.Offset(portOffset == null ? 0 : portOffset),
             withDefaults(ports),
             List.of(),
             Map.of(),
@@ -167,28 +168,11 @@ final class ClusterStartCommand implements Callable<Integer> {
   }
 
   private void startOrCleanUp(LocalCluster cluster) {
-    var running = cluster.nodes().stream().filter(cluster::isRunning).toList();
-    var done = new AtomicBoolean();
+    boolean wasDown = cluster.nodes().stream().noneMatch(cluster::isRunning);
     // For Ctrl-C during the start: the nodes have their own sessions and would keep running.
-    var cleanUp =
-        new Thread(
-            () -> {
-              if (!done.get() && running.isEmpty()) {
-                cluster.killEverything();
-              }
-            },
-            "start-interrupted");
-    Runtime.getRuntime().addShutdownHook(cleanUp);
-    try {
+    var hook = new ExitHook(wasDown ? cluster::killEverything : () -> {});
+    try (hook) {
       cluster.start(groups, timeout);
-      done.set(true);
-    } finally {
-      try {
-        Runtime.getRuntime().removeShutdownHook(cleanUp);
-      } catch (IllegalStateException e) {
-        // The JVM is shutting down, and the hook runs.
-        done.get();
-      }
     }
   }
 

@@ -430,6 +430,10 @@ public class LocalCluster {
     return runner.isRunning(node);
   }
 
+  public boolean isPaused(Node node) {
+    return runner.inactive(node).filter(status -> status.state() == State.PAUSED).isPresent();
+  }
+
   /** 0 if the node is not running. */
   public long pid(Node node) {
     return runner.pid(node);

@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A process that we started, identified by its pid and its start time. A pid alone may belong to
@@ -22,8 +22,6 @@ public record ProcessId(long pid, String started) {
     STOP,
     CONT
   }
-
-  private static final long KILL_COMMAND_SECONDS = 10;
 
   /** A start time computed from the wall clock changes when that clock is adjusted. */
   private static final long MILLIS_TOLERANCE = 2_000;
@@ -59,22 +57,8 @@ public record ProcessId(long pid, String started) {
   }
 
   void send(Signal signal) {
-    if (!isRunning()) {
-      return;
-    }
-    var command = new ProcessBuilder("kill", "-" + signal, Long.toString(pid));
-    command.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD);
-    try {
-      var process = command.start();
-      if (!process.waitFor(KILL_COMMAND_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
-        process.destroyForcibly();
-        throw new ClusterFailure("kill -" + signal + " " + pid + " did not succeed");
-      }
-    } catch (IOException e) {
-      throw new ClusterFailure("cannot run kill -" + signal + " " + pid, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new ClusterFailure("interrupted", e);
+    if (isRunning()) {
+      SystemCommand.output(List.of("kill", "-" + signal, Long.toString(pid)));
     }
   }
 
@@ -115,11 +99,9 @@ public record ProcessId(long pid, String started) {
 
   private char stateByPs() {
     try {
-      var process = new ProcessBuilder("ps", "-o", "stat=", "-p", Long.toString(pid)).start();
-      String out =
-          new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-      return out.isEmpty() ? 'R' : out.charAt(0);
-    } catch (IOException e) {
+      String state = SystemCommand.output(List.of("ps", "-o", "stat=", "-p", Long.toString(pid)));
+      return state.isEmpty() ? 'R' : state.charAt(0);
+    } catch (ClusterFailure e) {
       return 'R';
     }
   }

@@ -4,6 +4,7 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.ErrorDetail.Reason;
@@ -32,6 +33,14 @@ public class ReplicaConnection implements AutoCloseable {
   public ReplicaStatus status() {
     return AdminGrpc.newBlockingStub(channel)
         .withDeadlineAfter(STATUS_SECONDS, TimeUnit.SECONDS)
+        .getReplicaStatus(GetReplicaStatusRequest.getDefaultInstance());
+  }
+
+  /** The status of the broker's replica of a broker group. */
+  public ReplicaStatus status(String group, Duration timeout) {
+    return AdminGrpc.newBlockingStub(channel)
+        .withInterceptors(BrokerGroupHeader.naming(group))
+        .withDeadlineAfter(timeout)
         .getReplicaStatus(GetReplicaStatusRequest.getDefaultInstance());
   }
 

@@ -1,5 +1,6 @@
 package io.keelmq.local;
 
+import io.keelmq.common.Daemons;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
@@ -64,8 +65,7 @@ public final class Sandbox {
    * Ends the program inside when its input ends, which also happens if the one outside is killed.
    */
   public static void endWithOutside() {
-    var watch =
-        new Thread(
+    Daemons.thread(
             () -> {
               try {
                 System.in.readAllBytes();
@@ -75,9 +75,8 @@ public final class Sandbox {
                 Runtime.getRuntime().exit(ClusterFailure.Kind.FAILED.exitCode());
               }
             },
-            "watch-outside");
-    watch.setDaemon(true);
-    watch.start();
+            "watch-outside")
+        .start();
   }
 
   private static void end(Process inside) {

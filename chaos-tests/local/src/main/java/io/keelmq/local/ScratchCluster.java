@@ -16,11 +16,11 @@ public final class ScratchCluster implements AutoCloseable {
   private static final Duration GRACEFUL_STOP = Duration.ofSeconds(5);
 
   private final LocalCluster cluster;
-  private final KillOnExit guard;
+  private final ExitHook guard;
 
   private ScratchCluster(LocalCluster cluster) {
     this.cluster = cluster;
-    this.guard = new KillOnExit(cluster, () -> ClusterFolder.delete(cluster.dir()));
+    this.guard = ExitHook.killing(cluster, () -> ClusterFolder.delete(cluster.dir()));
   }
 
   /** Chooses the nodes' ports, but starts no node. */

@@ -1,6 +1,5 @@
 package io.keelmq.local;
 
-import java.util.Optional;
 import java.util.Random;
 
 /**
@@ -12,11 +11,6 @@ public record Seed(long value) {
   /** A different seed each time. */
   public static Seed fresh() {
     return new Seed(System.nanoTime() & 0xffff_ffffL);
-  }
-
-  /** The given seed, or else a fresh one. */
-  public static Seed givenOrFresh(Optional<Long> given) {
-    return given.map(Seed::new).orElseGet(Seed::fresh);
   }
 
   public Random random() {

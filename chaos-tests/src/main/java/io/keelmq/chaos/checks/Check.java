@@ -19,7 +19,10 @@ public abstract class Check extends Promise {
 
   void stored(Stored message) {}
 
-  void replicaEnds(String replica) {}
+  /**
+   * @param present the sends that the replica has
+   */
+  void replicaEnds(String replica, SendBits present) {}
 
   void end() {}
 }

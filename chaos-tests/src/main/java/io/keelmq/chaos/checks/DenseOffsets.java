@@ -31,7 +31,7 @@ public final class DenseOffsets extends Check {
   }
 
   @Override
-  void replicaEnds(String replica) {
+  void replicaEnds(String replica, SendBits present) {
     if (endsOfFirst == null) {
       first = replica;
       endsOfFirst = new TreeMap<>(ends);

@@ -52,7 +52,6 @@ public final class DigestsAgree extends Check {
 
   @Override
   public void end() {
-
     if (spokenFor.values().stream().noneMatch(who -> who.size() == replicas)) {
       report("no log index for which all " + replicas + " replicas have a digest");
     }

@@ -19,7 +19,6 @@ public final class DueTimes extends Check {
   private final Timeline timeline;
   private final Ledger ledger;
   private final Map<Long, Timer> timers = new HashMap<>();
-  private final SendBits present = new SendBits();
   private final long lateMillis;
   private long seen;
   private long recalled;
@@ -102,29 +101,18 @@ public final class DueTimes extends Check {
   }
 
   @Override
-  void replicaBegins(String replica) {
-    present.clear();
-  }
-
-  @Override
   void stored(Stored message) {
     Timer timer =
         message.intact() ? timers.get(LogCatalog.name(message.producer(), message.seq())) : null;
-    if (timer != null) {
-      present.set(message.producer(), message.seq());
-      if (timer.recalled) {
-        report("recalled, but stored: " + message);
-      }
+    if (timer != null && timer.recalled) {
+      report("recalled, but stored: " + message);
     }
   }
 
   @Override
-  void replicaEnds(String replica) {
+  void replicaEnds(String replica, SendBits present) {
     for (Timer timer : timers.values()) {
-      boolean owed =
-          ledger.contains(timer.producer, timer.seq)
-              && ledger.state(timer.producer, timer.seq) == Ledger.HELD
-              && !timer.recallMayHold;
+      boolean owed = ledger.state(timer.producer, timer.seq) == Ledger.HELD && !timer.recallMayHold;
       if (owed && !present.get(timer.producer, timer.seq)) {
         report(
             "producer %d seq %d was acknowledged for %d; replica %s does not have it"

@@ -2,6 +2,7 @@ package io.keelmq.chaos.checks;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Every acknowledged message is on at least the given number of disks, in their state immediately
@@ -53,35 +54,18 @@ public final class DurableCopies {
 
   public Count count() {
     var lacking = new Promise("acknowledged messages are on enough disks");
-    long nowhere = 0;
-    for (int producer = 0; producer < ledger.producers(); producer++) {
-      for (long seq = 0; seq < ledger.sends(producer); seq++) {
-        if (ledger.state(producer, seq) != Ledger.OK) {
-          continue;
-        }
-        int copies = copies(producer, seq);
-        nowhere += copies == 0 ? 1 : 0;
-        if (copies < needed) {
-          lacking.report(
-              "producer %d seq %d was acknowledged at queue %d offset %d and is on %d disks, expected %d"
-                  .formatted(
-                      producer,
-                      seq,
-                      ledger.queue(producer, seq),
-                      ledger.offset(producer, seq),
-                      copies,
-                      needed));
-        }
-      }
-    }
-    return new Count(ledger.acked(), lacking.violations(), nowhere, lacking.examples());
-  }
-
-  private int copies(int producer, long seq) {
-    int copies = 0;
-    for (SendBits disk : disks) {
-      copies += disk.get(producer, seq) ? 1 : 0;
-    }
-    return copies;
+    var nowhere = new AtomicLong();
+    ledger.forEach(
+        Ledger.OK,
+        (producer, seq) -> {
+          long copies = disks.stream().filter(disk -> disk.get(producer, seq)).count();
+          nowhere.addAndGet(copies == 0 ? 1 : 0);
+          if (copies < needed) {
+            lacking.report(
+                "%s and is on %d disks, expected %d"
+                    .formatted(ledger.receipt(producer, seq), copies, needed));
+          }
+        });
+    return new Count(ledger.acked(), lacking.violations(), nowhere.get(), lacking.examples());
   }
 }

@@ -21,7 +21,7 @@ public sealed interface Event {
     long seq();
   }
 
-  /** How an operation ended. The codes are stored in the history files and never change. */
+  /** How an operation ended. */
   enum Outcome {
     OK,
     /** With an error that proves that it changed nothing and never will. */
@@ -58,7 +58,7 @@ public sealed interface Event {
   /** The send was acknowledged; the message is pending and has no offset yet. */
   record Held(int producer, long seq, long nanos) implements OfSend {}
 
-  /** The decision about a pending message. The codes are stored like those of {@link Outcome}. */
+  /** The decision about a pending message. */
   enum Decision {
     COMMIT,
     ROLLBACK,
@@ -182,6 +182,10 @@ public sealed interface Event {
       String kind, String key, long beganMillis, long tookMillis, String outcome, long nanos)
       implements OfProgram {
 
+    public long endedMillis() {
+      return beganMillis + tookMillis;
+    }
+
     public boolean isOk() {
       return outcome.equals("ok");
     }
@@ -212,4 +216,17 @@ public sealed interface Event {
 
   /** Any other line. */
   record Printed(String line, long nanos) implements OfProgram {}
+
+  /** The event for a line of a program of {@code src/test/sdk/README.md}. */
+  static OfProgram ofLine(String line, long nanos) {
+    String[] words = line.split("\t", 6);
+    if (words.length == 6 && words[0].equals("call")) {
+      return new Call(
+          words[1], words[2], Long.parseLong(words[3]), Long.parseLong(words[4]), words[5], nanos);
+    }
+    if (words.length == 4 && words[0].equals("got")) {
+      return new Got(words[1], words[2], Long.parseLong(words[3]), nanos);
+    }
+    return new Printed(line, nanos);
+  }
 }

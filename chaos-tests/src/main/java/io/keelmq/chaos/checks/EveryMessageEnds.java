@@ -60,7 +60,6 @@ public final class EveryMessageEnds extends LeaseCheck {
 
   @Override
   void end(long nanos) {
-
     for (MessageStates group : messageStates.values()) {
       ConsumerGroupRules rules = group.group();
       var left = new HashSet<>(dead.getOrDefault(rules.group(), Set.of()));

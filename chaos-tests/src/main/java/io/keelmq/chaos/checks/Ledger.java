@@ -1,12 +1,12 @@
 package io.keelmq.chaos.checks;
 
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
-/** The outcome of every send of a run, from the history; 17 bytes each. Owned by one thread. */
+/** The outcome of every send of a run, from the history; 16 bytes each. Owned by one thread. */
 public final class Ledger {
 
-  /** The limit follows from the memory of a run: 20 million sends take 340 MB. */
+  /** The limit follows from the memory of a run: 20 million sends take 320 MB. */
   public static final long MAX_OPERATIONS = 20_000_000;
 
   static final byte OPEN = 1;
@@ -17,30 +17,22 @@ public final class Ledger {
   /** Acknowledged, but without an offset until it is due or its transaction is committed. */
   static final byte HELD = 5;
 
-  private static final int CHUNK = 1 << 14;
+  /** An action on one send. */
+  interface Visitor {
+    void visit(int producer, long seq);
+  }
 
-  private final List<Sends> producers = new ArrayList<>();
+  /** The number of sends of each producer. */
+  private final Map<Integer, Long> counts = new TreeMap<>();
+
+  /** By producer and seq: the key (32 bits), the queue (24 bits) and the state (8 bits). */
+  private final OffsetLongs sends = new OffsetLongs();
+
+  private final OffsetLongs offsets = new OffsetLongs();
   private final Promise wellFormed = new Promise("the history is well-formed");
   private long invoked;
   private long acked;
   private long failed;
-
-  /** The sends of one producer, by seq. */
-  private static final class Sends {
-    private final List<Chunk> chunks = new ArrayList<>();
-    private long count;
-
-    Chunk chunk(long seq) {
-      return chunks.get((int) (seq / CHUNK));
-    }
-  }
-
-  private static final class Chunk {
-    private final byte[] states = new byte[CHUNK];
-    private final int[] keys = new int[CHUNK];
-    private final int[] queues = new int[CHUNK];
-    private final long[] offsets = new long[CHUNK];
-  }
 
   void accept(Event event) {
     if (event instanceof Event.Invoke invoke) {
@@ -48,9 +40,11 @@ public final class Ledger {
     } else if (event instanceof Event.Ok ok) {
       if (settle(ok, OK)) {
         acked++;
-        Chunk chunk = producers.get(ok.producer()).chunk(ok.seq());
-        chunk.queues[(int) (ok.seq() % CHUNK)] = ok.queue();
-        chunk.offsets[(int) (ok.seq() % CHUNK)] = ok.offset();
+        sends.put(
+            ok.producer(),
+            ok.seq(),
+            sends.get(ok.producer(), ok.seq()) | (ok.queue() & 0xff_ffff) * 256L);
+        offsets.put(ok.producer(), ok.seq(), ok.offset());
       }
     } else if (event instanceof Event.Fail fail && settle(fail, FAILED)) {
       failed++;
@@ -61,37 +55,44 @@ public final class Ledger {
     }
   }
 
-  int producers() {
-    return producers.size();
+  /** Visits the sends that are in this state. */
+  void forEach(byte state, Visitor visitor) {
+    counts.forEach(
+        (producer, count) -> {
+          for (long seq = 0; seq < count; seq++) {
+            if (state(producer, seq) == state) {
+              visitor.visit(producer, seq);
+            }
+          }
+        });
   }
 
-  /** The number of sends of this producer, settled or not. */
-  long sends(int producer) {
-    return producers.get(producer).count;
+  /** Describes a send in state OK. */
+  String receipt(int producer, long seq) {
+    return "producer %d seq %d was acknowledged at queue %d offset %d"
+        .formatted(producer, seq, queue(producer, seq), offset(producer, seq));
   }
 
   boolean contains(int producer, long seq) {
-    return producer >= 0
-        && producer < producers.size()
-        && seq >= 0
-        && seq < producers.get(producer).count;
+    return sends.get(producer, seq) != 0;
   }
 
+  /** 0 for a send that never began. */
   byte state(int producer, long seq) {
-    return producers.get(producer).chunk(seq).states[(int) (seq % CHUNK)];
+    return (byte) sends.get(producer, seq);
   }
 
   int key(int producer, long seq) {
-    return producers.get(producer).chunk(seq).keys[(int) (seq % CHUNK)];
+    return (int) (sends.get(producer, seq) >> 32);
   }
 
   /** Only valid for sends in state OK, like the offset. */
   int queue(int producer, long seq) {
-    return producers.get(producer).chunk(seq).queues[(int) (seq % CHUNK)];
+    return (int) sends.get(producer, seq) >> 8;
   }
 
   long offset(int producer, long seq) {
-    return producers.get(producer).chunk(seq).offsets[(int) (seq % CHUNK)];
+    return offsets.get(producer, seq);
   }
 
   public long invoked() {
@@ -120,31 +121,23 @@ public final class Ledger {
     if (invoked >= MAX_OPERATIONS) {
       throw new IllegalStateException("more than " + MAX_OPERATIONS + " sends in one run");
     }
-    while (producers.size() <= invoke.producer()) {
-      producers.add(new Sends());
-    }
-    Sends sends = producers.get(invoke.producer());
-    if (invoke.seq() != sends.count) {
-      wellFormed.report(
-          invoke + " is not the next send of its producer, expected seq " + sends.count);
+    long next = counts.getOrDefault(invoke.producer(), 0L);
+    if (invoke.seq() != next) {
+      wellFormed.report(invoke + " is not the next send of its producer, expected seq " + next);
       return;
     }
-    if (sends.count % CHUNK == 0) {
-      sends.chunks.add(new Chunk());
-    }
-    sends.count++;
+    counts.put(invoke.producer(), next + 1);
     invoked++;
-    Chunk chunk = sends.chunk(invoke.seq());
-    chunk.states[(int) (invoke.seq() % CHUNK)] = OPEN;
-    chunk.keys[(int) (invoke.seq() % CHUNK)] = invoke.key();
+    sends.put(invoke.producer(), invoke.seq(), (long) invoke.key() << 32 | OPEN);
   }
 
   private boolean settle(Event.OfSend event, byte state) {
-    if (!contains(event.producer(), event.seq()) || state(event.producer(), event.seq()) != OPEN) {
+    if (state(event.producer(), event.seq()) != OPEN) {
       wellFormed.report(event + " settles a send that is not open");
       return false;
     }
-    producers.get(event.producer()).chunk(event.seq()).states[(int) (event.seq() % CHUNK)] = state;
+    sends.put(
+        event.producer(), event.seq(), sends.get(event.producer(), event.seq()) - OPEN + state);
     return true;
   }
 }

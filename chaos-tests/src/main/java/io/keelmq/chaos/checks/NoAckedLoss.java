@@ -7,7 +7,6 @@ package io.keelmq.chaos.checks;
 public final class NoAckedLoss extends Check {
 
   private final Ledger ledger;
-  private final SendBits present = new SendBits();
   private final SendBits inPlace = new SendBits();
   private long gone;
 
@@ -23,7 +22,6 @@ public final class NoAckedLoss extends Check {
 
   @Override
   void replicaBegins(String replica) {
-    present.clear();
     inPlace.clear();
   }
 
@@ -31,11 +29,8 @@ public final class NoAckedLoss extends Check {
   void stored(Stored message) {
     int producer = message.producer();
     long seq = message.seq();
-    if (!message.intact() || !ledger.contains(producer, seq)) {
-      return;
-    }
-    present.set(producer, seq);
-    if (ledger.state(producer, seq) == Ledger.OK
+    if (message.intact()
+        && ledger.state(producer, seq) == Ledger.OK
         && ledger.queue(producer, seq) == message.queue()
         && ledger.offset(producer, seq) == message.offset()) {
       inPlace.set(producer, seq);
@@ -43,26 +38,20 @@ public final class NoAckedLoss extends Check {
   }
 
   @Override
-  void replicaEnds(String replica) {
-    for (int producer = 0; producer < ledger.producers(); producer++) {
-      for (long seq = 0; seq < ledger.sends(producer); seq++) {
-        if (ledger.state(producer, seq) != Ledger.OK || inPlace.get(producer, seq)) {
-          continue;
-        }
-        boolean elsewhere = present.get(producer, seq);
-        if (!elsewhere) {
-          gone++;
-        }
-        report(
-            "producer %d seq %d was acknowledged at queue %d offset %d; replica %s %s"
-                .formatted(
-                    producer,
-                    seq,
-                    ledger.queue(producer, seq),
-                    ledger.offset(producer, seq),
-                    replica,
-                    elsewhere ? "has it at another offset" : "does not have it"));
-      }
-    }
+  void replicaEnds(String replica, SendBits present) {
+    ledger.forEach(
+        Ledger.OK,
+        (producer, seq) -> {
+          if (!present.get(producer, seq)) {
+            gone++;
+            report(ledger.receipt(producer, seq) + "; replica " + replica + " does not have it");
+          } else if (!inPlace.get(producer, seq)) {
+            report(
+                ledger.receipt(producer, seq)
+                    + "; replica "
+                    + replica
+                    + " has it at another offset");
+          }
+        });
   }
 }

@@ -45,12 +45,12 @@ public final class NoPhantom extends Check {
 
   @Override
   void end() {
-    for (int producer = 0; producer < ledger.producers(); producer++) {
-      for (long seq = 0; seq < ledger.sends(producer); seq++) {
-        if (ledger.state(producer, seq) == Ledger.FAILED && delivered.get(producer, seq)) {
-          report("producer " + producer + " seq " + seq + " was delivered, but its send failed");
-        }
-      }
-    }
+    ledger.forEach(
+        Ledger.FAILED,
+        (producer, seq) -> {
+          if (delivered.get(producer, seq)) {
+            report("producer " + producer + " seq " + seq + " was delivered, but its send failed");
+          }
+        });
   }
 }

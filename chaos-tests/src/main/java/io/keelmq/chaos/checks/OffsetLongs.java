@@ -3,7 +3,10 @@ package io.keelmq.chaos.checks;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A number for each offset of each queue, 0 where none was stored. Owned by one thread. */
+/**
+ * A number for each offset of each queue, 0 where none was stored. The sends of producers are
+ * numbered in the same way. Owned by one thread.
+ */
 final class OffsetLongs {
 
   private static final int CHUNK = 1 << 12;
@@ -36,7 +39,7 @@ final class OffsetLongs {
       return 0;
     }
     List<long[]> chunks = queues.get(queue);
-    int chunk = (int) (offset / CHUNK);
-    return chunk < chunks.size() ? chunks.get(chunk)[(int) (offset % CHUNK)] : 0;
+    long chunk = offset / CHUNK;
+    return chunk < chunks.size() ? chunks.get((int) chunk)[(int) (offset % CHUNK)] : 0;
   }
 }

@@ -53,7 +53,7 @@ public class Promise {
     return violations;
   }
 
-  final List<String> examples() {
+  public final List<String> examples() {
     return List.copyOf(examples);
   }
 }

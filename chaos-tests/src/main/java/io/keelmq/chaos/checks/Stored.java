@@ -15,4 +15,9 @@ public record Stored(
     int producer,
     int key,
     long seq,
-    long bodyHash) {}
+    long bodyHash) {
+
+  public Stored inQueue(int other) {
+    return new Stored(replica, other, offset, intact, producer, key, seq, bodyHash);
+  }
+}

@@ -13,7 +13,6 @@ import java.util.Map;
 public final class Transactions extends Check {
 
   private final Map<Long, Half> halves = new HashMap<>();
-  private final SendBits present = new SendBits();
   private long committed;
   private long rolledBack;
 
@@ -65,18 +64,12 @@ public final class Transactions extends Check {
   }
 
   @Override
-  void replicaBegins(String replica) {
-    present.clear();
-  }
-
-  @Override
   void stored(Stored message) {
     Half half =
         message.intact() ? halves.get(LogCatalog.name(message.producer(), message.seq())) : null;
     if (half == null) {
       return;
     }
-    present.set(message.producer(), message.seq());
     if (half.rolledBack) {
       report("rolled back, but stored: " + message);
     } else if (!half.commitBegun) {
@@ -85,7 +78,7 @@ public final class Transactions extends Check {
   }
 
   @Override
-  void replicaEnds(String replica) {
+  void replicaEnds(String replica, SendBits present) {
     for (Half half : halves.values()) {
       if (half.committed && !present.get(half.producer, half.seq)) {
         report(

@@ -15,6 +15,7 @@ public final class Verdict {
   private final NoAckedLoss loss = new NoAckedLoss(ledger);
   private final DigestsAgree digests;
   private final List<Check> checks;
+  private final SendBits present = new SendBits();
   private int replicasRead;
   private boolean ended;
 
@@ -46,16 +47,20 @@ public final class Verdict {
   }
 
   public void replicaBegins(String replica) {
+    present.clear();
     checks.forEach(check -> check.replicaBegins(replica));
   }
 
   public void stored(Stored message) {
+    if (message.intact() && ledger.contains(message.producer(), message.seq())) {
+      present.set(message.producer(), message.seq());
+    }
     checks.forEach(check -> check.stored(message));
   }
 
   public void replicaEnds(String replica) {
     replicasRead++;
-    checks.forEach(check -> check.replicaEnds(replica));
+    checks.forEach(check -> check.replicaEnds(replica, present));
   }
 
   public void digest(String replica, long index, String digest) {

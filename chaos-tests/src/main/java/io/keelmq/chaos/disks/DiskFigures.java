@@ -5,9 +5,7 @@ import io.keelmq.common.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.stream.Collectors;
 
 /** How long the group took to continue after each disk fault. For one thread. */
 public final class DiskFigures {
@@ -19,20 +17,6 @@ public final class DiskFigures {
     millisOf
         .computeIfAbsent(what, any -> new ArrayList<>())
         .add((System.nanoTime() - beganNanos) / 1_000_000);
-  }
-
-  public String text() {
-    return millisOf.entrySet().stream()
-        .map(
-            figure ->
-                String.format(
-                    Locale.ROOT,
-                    "  %s: median %d ms, longest %d ms of %d",
-                    figure.getKey(),
-                    Pauses.quantile(figure.getValue(), 0.5),
-                    Pauses.quantile(figure.getValue(), 1),
-                    figure.getValue().size()))
-        .collect(Collectors.joining("\n"));
   }
 
   public List<Json> json() {

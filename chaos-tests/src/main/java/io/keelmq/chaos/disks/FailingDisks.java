@@ -3,6 +3,7 @@ package io.keelmq.chaos.disks;
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.run.ChaosPlan;
 import io.keelmq.chaos.workload.WorkloadOptions;
+import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
@@ -71,9 +72,8 @@ public final class FailingDisks {
     LocalCluster cluster = faults.cluster();
     Node leader = cluster.leader();
     double repairs = OpsProbe.metric(leader, REPAIRS);
-    faults.disturb();
+    faults.disturb("EIO on " + leader.id());
     write(fault(leader.id()), "eio");
-    faults.note("EIO on " + leader.id());
     moves(faults, leader, "a force of the leader that failed until another replica led");
     faults.awaitMoreOks(100, PROGRESS);
     long began = System.nanoTime();
@@ -88,9 +88,8 @@ public final class FailingDisks {
 
   private void stall(Faults faults) {
     Node leader = faults.cluster().leader();
-    faults.disturb();
+    faults.disturb("stall of " + leader.id());
     write(fault(leader.id()), "stall");
-    faults.note("stall of " + leader.id());
     moves(faults, leader, "a force of the leader that stalls until another replica led");
     // An ordinary election can come before the replica has noticed the stall.
     faults.await(
@@ -98,11 +97,7 @@ public final class FailingDisks {
         PROGRESS,
         () -> shows(leader, "keelmq_may_lead", 0));
     faults.awaitMoreOks(100, PROGRESS);
-    try {
-      Files.delete(fault(leader.id()));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    ClusterFolder.deleteTree(fault(leader.id()));
     long began = System.nanoTime();
     faults.await(
         leader.id() + " may lead again", PROGRESS, () -> shows(leader, "keelmq_may_lead", 1));

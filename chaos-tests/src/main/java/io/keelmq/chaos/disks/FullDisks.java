@@ -10,8 +10,6 @@ import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Seed;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -20,12 +18,12 @@ import java.util.Map;
  * The disks of the replicas: small file systems in memory, which only root can mount. While
  * messages are sent, a file fills the disk of one replica or of all, and is then deleted. The
  * replicas must recover without being restarted. With little free space the leader refuses
- * messages; with none a replica's writes fail. For one thread; unmounts the disks when closed.
+ * messages; with none a replica's writes fail. For one thread.
  */
-public final class FullDisks implements AutoCloseable {
+public final class FullDisks {
 
   private static final Duration PROGRESS = Duration.ofSeconds(60);
-  private static final int DISK_MEBIBYTES = 96;
+  public static final int MEBIBYTES = 96;
 
   /** Less than disk.min.free, but enough for the messages in flight. */
   private static final long LITTLE_BYTES = 4 << 20;
@@ -37,22 +35,12 @@ public final class FullDisks implements AutoCloseable {
   private static final String OPEN_AGAIN = "the replica is open again";
   private static final String REFUSALS = "keelmq_disk_full_refusals_total";
 
-  private final List<Tmpfs> disks;
+  private final Tmpfs disks;
   private final DiskFigures figures;
 
-  private FullDisks(List<Tmpfs> disks, DiskFigures figures) {
+  public FullDisks(Tmpfs disks, DiskFigures figures) {
     this.disks = disks;
     this.figures = figures;
-  }
-
-  /** Creates the disks of a cluster that will be created in this folder. */
-  public static FullDisks mount(Path dir, DiskFigures figures) throws IOException {
-    return new FullDisks(Tmpfs.mountData(dir, DISK_MEBIBYTES), figures);
-  }
-
-  /** Why they are not mounted; empty if they are. */
-  public String problem() {
-    return Tmpfs.problem(disks);
   }
 
   public static ClusterOptions settings(ClusterOptions options) {
@@ -62,11 +50,6 @@ public final class FullDisks implements AutoCloseable {
   public static ChaosPlan plan(Seed seed) {
     var workload = new WorkloadOptions(2, 8, 4, 512, 1_024, 150, 512, Duration.ofSeconds(60));
     return new ChaosPlan("full-disk", seed, workload, 1_000, 0);
-  }
-
-  @Override
-  public void close() {
-    disks.forEach(Tmpfs::close);
   }
 
   /** Fills the disk of a follower, of the leader and of all, and frees the space each time. */
@@ -81,15 +64,15 @@ public final class FullDisks implements AutoCloseable {
 
   private void followerIsFull(Faults faults) {
     Node node = faults.cluster().node("n2");
-    lead(faults, "n1");
+    faults.makeLeader(faults.cluster().node("n1"));
     int before = lines(faults.cluster(), node, FULL);
 
-    disks.get(1).fillUpTo(0);
+    disks.fillUpTo(node, 0);
     faults.await(
         node.id() + " is full", PROGRESS, () -> lines(faults.cluster(), node, FULL) > before);
     faults.note(node.id() + " is full");
     faults.awaitMoreOks(200, PROGRESS);
-    disks.get(1).free();
+    disks.free();
     long began = System.nanoTime();
     faults.cluster().awaitReady(List.of(node), LocalCluster.START_DEADLINE);
     figures.since(began, "free space for a follower until it was back");
@@ -97,22 +80,22 @@ public final class FullDisks implements AutoCloseable {
   }
 
   private void leaderIsLow(Faults faults) {
-    lead(faults, "n2");
-
-    disks.get(1).fillUpTo(LITTLE_BYTES);
-    awaitRefusals(faults, faults.cluster().node("n2"));
+    Node node = faults.cluster().node("n2");
+    faults.makeLeader(node);
+    disks.fillUpTo(node, LITTLE_BYTES);
+    awaitRefusals(faults, node);
     requireReadsAndAdmin(faults.cluster());
-    disks.get(1).free();
+    disks.free();
     resumes(faults, "free space for a leader that was low until writes resumed");
   }
 
   private void leaderRunsIntoTheWall(Faults faults) {
     Node node = faults.cluster().node("n2");
-    lead(faults, "n2");
+    faults.makeLeader(node);
     int before = lines(faults.cluster(), node, FULL);
     double refused = OpsProbe.metric(node, REFUSALS);
 
-    disks.get(1).fillUpTo(0);
+    disks.fillUpTo(node, 0);
     long began = System.nanoTime();
     faults.await(
         "the leader notices its full disk",
@@ -121,30 +104,30 @@ public final class FullDisks implements AutoCloseable {
             lines(faults.cluster(), node, FULL) > before
                 || OpsProbe.metric(node, REFUSALS) > refused);
     figures.since(began, "a full leader until it noticed");
-    disks.get(1).free();
+    disks.free();
     resumes(faults, "free space for a leader that was full until writes resumed");
     awaitAllOpen(faults);
   }
 
   private void allAreLow(Faults faults) {
-    disks.forEach(disk -> disk.fillUpTo(LITTLE_BYTES));
+    faults.cluster().brokers().forEach(node -> disks.fillUpTo(node, LITTLE_BYTES));
     awaitRefusals(faults, faults.cluster().leader());
     requireReadsAndAdmin(faults.cluster());
-    disks.forEach(Tmpfs::free);
+    disks.free();
     resumes(faults, "free space for all, who were low, until writes resumed");
   }
 
   /** A force that fails on a full disk is as serious as any other: the affected replicas close. */
   private void allRunIntoTheWall(Faults faults) {
     LocalCluster cluster = faults.cluster();
-    disks.forEach(disk -> disk.fillUpTo(0));
+    faults.cluster().brokers().forEach(node -> disks.fillUpTo(node, 0));
     faults.await(
         "all notice their full disks",
         PROGRESS,
         () -> cluster.brokers().stream().allMatch(node -> isClosed(cluster, node) || isLow(node)));
     faults.note(
         "closed: " + cluster.brokers().stream().filter(node -> isClosed(cluster, node)).toList());
-    disks.forEach(Tmpfs::free);
+    disks.free();
     resumes(faults, "free space for all, who were full, until writes resumed");
     awaitAllOpen(faults);
   }
@@ -181,17 +164,6 @@ public final class FullDisks implements AutoCloseable {
         throw new IllegalStateException(topic + " was made while disks are low, and is not there");
       }
     }
-  }
-
-  private static void lead(Faults faults, String node) {
-    LocalCluster cluster = faults.cluster();
-    if (cluster.leader().id().equals(node)) {
-      return;
-    }
-    try (var client = KeelClient.connect(cluster.endpoints())) {
-      client.admin().transferLeadership("g0", node);
-    }
-    faults.await(node + " leads", PROGRESS, () -> cluster.leader().id().equals(node));
   }
 
   private static boolean isClosed(LocalCluster cluster, Node node) {

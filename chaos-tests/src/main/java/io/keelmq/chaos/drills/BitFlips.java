@@ -3,14 +3,8 @@ package io.keelmq.chaos.drills;
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.power.LastRecord;
 import io.keelmq.chaos.report.Part;
-import io.keelmq.chaos.report.Progress;
-import io.keelmq.chaos.run.ChaosOptions;
-import io.keelmq.chaos.run.ChaosPlan;
-import io.keelmq.chaos.run.ChaosResult;
-import io.keelmq.chaos.run.ChaosRun;
-import io.keelmq.chaos.run.Fault;
 import io.keelmq.chaos.workload.WorkloadOptions;
-import io.keelmq.local.ClusterOptions;
+import io.keelmq.common.Json;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
@@ -18,15 +12,13 @@ import io.keelmq.local.NodeStatus;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.Waiting;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
-import java.util.function.IntPredicate;
 
 /**
  * All brokers die, one bit flips in the last entry of one, and they start in any order. One broker
@@ -58,42 +50,27 @@ final class BitFlips {
   private static final WorkloadOptions LOAD =
       new WorkloadOptions(1, 4, 4, 64, 1_024, 10, 4, WITHIN);
 
-  private final ChaosOptions options;
-  private final Progress progress;
-  private int flips;
+  private BitFlips() {}
 
-  BitFlips(ChaosOptions options, Progress progress) {
-    this.options = options;
-    this.progress = progress;
+  static Part run(Drill drill) throws IOException {
+    Random random = drill.seed().random(1);
+    return drill.part(
+        drill.run(
+            drill.cluster().withBrokerJvm(Distribution.QUICK_START),
+            drill.plan(LOAD, SENDS_OF_A_STEP, 1),
+            faults -> {
+              drill.repeat(
+                  ORDERS.size(),
+                  done ->
+                      round(faults, ORDERS.get(done % ORDERS.size()), random)
+                          .ifPresent(drill::report));
+              faults.awaitMoreOks(SENDS_OF_A_STEP, WITHIN);
+              faults.requireAtLeast(1, drill.reported(), "bits flipped");
+            }));
   }
 
-  Part run() throws IOException {
-    String name = Fault.BIT_FLIP.label();
-    Path folder = Files.createTempDirectory("keelmq-").resolve(name);
-    var plan = new ChaosPlan(name, options.seed(), LOAD, SENDS_OF_A_STEP, 1);
-    ChaosResult result =
-        new ChaosRun(
-                ClusterOptions.onFreePorts(folder, options.seed())
-                    .withBrokerJvm(Distribution.QUICK_START),
-                plan)
-            .run(this::rounds);
-    progress.line(result.text());
-    return new Part(name, result.problems(), result.json(flips));
-  }
-
-  private void rounds(Faults faults) {
-    Random random = options.seed().random(1);
-    IntPredicate continues = options.continues(ORDERS.size());
-    for (int done = 0; continues.test(done); done++) {
-      round(faults, ORDERS.get(done % ORDERS.size()), random);
-    }
-    faults.awaitMoreOks(SENDS_OF_A_STEP, WITHIN);
-    if (flips == 0) {
-      faults.problem("VOID: no bit was flipped");
-    }
-  }
-
-  private void round(Faults faults, List<Copy> order, Random random) {
+  /** Returns the flip; empty if the active segment had no entry. */
+  private static Optional<Json> round(Faults faults, List<Copy> order, Random random) {
     LocalCluster cluster = faults.cluster();
     var starts = new ArrayList<>(cluster.brokers());
     Collections.shuffle(starts, random);
@@ -103,19 +80,23 @@ final class BitFlips {
     faults.awaitMoreOks(SENDS_OF_A_STEP, WITHIN);
     faults.kill(damaged, starts.get(order.indexOf(Copy.INTACT)));
     OptionalLong entry = LastRecord.flipBit(cluster.dataDir(damaged).resolve("log"), random);
-    if (entry.isPresent()) {
-      flips++;
-      progress.line(
-          "flipped a bit of entry %d on %s; the copies start as %s"
-              .formatted(entry.getAsLong(), damaged.id(), order));
-    }
+
     start(faults, starts.get(0));
     start(faults, starts.get(1));
     Waiting.until(
         TIME_TO_ELECT, () -> cluster.status(starts.get(1)).state() == NodeStatus.State.READY);
-    faults.endAll(WITHIN);
+    faults.heal(cluster.nodes());
+    cluster.awaitReady(cluster.nodes(), WITHIN);
     // If its rows prove the entry durable, the replica is rebuilt instead.
     faults.awaitVoter(damaged);
+    return entry.stream()
+        .mapToObj(
+            index ->
+                new Json()
+                    .put("entry", index)
+                    .put("node", damaged.id())
+                    .put("starts", order.toString()))
+        .findAny();
   }
 
   private static void start(Faults faults, Node broker) {

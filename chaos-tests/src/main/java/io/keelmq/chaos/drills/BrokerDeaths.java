@@ -2,7 +2,6 @@ package io.keelmq.chaos.drills;
 
 import io.keelmq.chaos.faults.ArmedBroker;
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.kills.Outcome;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.local.ClusterOptions;
@@ -76,29 +75,11 @@ final class BrokerDeaths {
         .withBrokerSettings(Map.of("log.segment.bytes", "1MiB", "snapshot.bytes", "1MiB"));
   }
 
-  /** After the second snapshot, Raft's log begins later, so a new replica needs the snapshot. */
+  /** Drops the beginning of every log, so that a new replica needs a snapshot. */
   static void awaitSnapshots(Faults faults) {
     faults.awaitMoreOks(800, DEADLINE);
     for (Node broker : faults.cluster().brokers()) {
-      long first = awaitSnapshot(broker, 0);
-      awaitSnapshot(broker, first);
-    }
-  }
-
-  /**
-   * @return the last entry of a snapshot that ends after {@code index}
-   */
-  private static long awaitSnapshot(Node broker, long index) {
-    if (!Waiting.until(DEADLINE, () -> snapshotIndex(broker) > index)) {
-      throw new IllegalStateException(
-          "%s took no snapshot after entry %d within %s".formatted(broker.id(), index, DEADLINE));
-    }
-    return snapshotIndex(broker);
-  }
-
-  private static long snapshotIndex(Node broker) {
-    try (var replica = new ReplicaAccess(broker)) {
-      return replica.status().getSnapshotIndex();
+      faults.dropLogUpTo(0, broker, DEADLINE);
     }
   }
 
@@ -125,8 +106,7 @@ final class BrokerDeaths {
     if (ended) {
       faults.start(node);
     }
-    cluster.awaitVoter(node, DEADLINE);
-    faults.note(node.id() + " is a voter");
+    faults.awaitVoter(node, DEADLINE);
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
     if (ended && !died) {
       problems.add("the broker did not end at the failpoint: " + cluster.tail(node, 10));

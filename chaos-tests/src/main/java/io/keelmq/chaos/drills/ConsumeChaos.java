@@ -2,18 +2,11 @@ package io.keelmq.chaos.drills;
 
 import io.keelmq.chaos.faults.Nemesis;
 import io.keelmq.chaos.report.Part;
-import io.keelmq.chaos.report.Progress;
-import io.keelmq.chaos.run.ChaosOptions;
 import io.keelmq.chaos.run.ChaosPlan;
 import io.keelmq.chaos.run.ChaosResult;
 import io.keelmq.chaos.run.ChaosRun;
-import io.keelmq.chaos.run.Fault;
-import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.Seed;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 
 /**
@@ -24,31 +17,30 @@ final class ConsumeChaos {
 
   private ConsumeChaos() {}
 
-  static Part run(ChaosOptions shared, Drills own, Progress progress) throws IOException {
-    double minutes = shared.time().orElse(Duration.ofMinutes(10)).toSeconds() / 60.0;
-    int rate = own.rate.orElse(200);
-    Path folder = Files.createTempDirectory("keelmq-consume-chaos-");
-    Seed chosen = shared.seed();
+  static Part run(Drill drill) throws IOException {
+    double minutes = drill.options.time().orElse(Duration.ofMinutes(10)).toSeconds() / 60.0;
+    int rate = drill.own.rate.orElse(200);
+
     long minutesOfLoad = Math.max(1, (long) minutes);
     // The run proves enough with a tenth of the load and three faults a minute.
     var plan =
         new ChaosPlan(
             "consume-chaos",
-            chosen,
+            drill.seed(),
             rate,
             minutesOfLoad * 60 * rate * 3 / 10,
             (int) (3 * minutes),
             LocalCluster.START_DEADLINE,
             new ChaosPlan.Leases(
-                own.consumers.orElse(2),
+                drill.own.consumers.orElse(2),
                 minutesOfLoad * 60 * rate * 3 / 10,
-                Duration.ofMillis(own.toleranceMillis.orElse(0L))));
-    var options = ClusterOptions.onFreePorts(folder, chosen);
+                Duration.ofMillis(drill.own.toleranceMillis.orElse(0L))));
+    var options = drill.cluster();
     ChaosResult result =
         new ChaosRun(options, plan)
-            .runWithConsumers(
-                (faults, consumers) -> {
-                  var nemesis = new Nemesis(faults, consumers);
+            .runWithClients(
+                (faults, clients) -> {
+                  var nemesis = new Nemesis(faults, clients.consumers());
                   // Starts here, because the start of the processes does not count as time with
                   // faults.
                   long endNanos =
@@ -57,10 +49,7 @@ final class ConsumeChaos {
                     nemesis.strike();
                   }
                 });
-    progress.line(result.text());
-    if (!result.holds()) {
-      progress.line("histories, logs and data are in " + folder);
-    }
-    return new Part(Fault.CONSUMERS.label(), result.problems(), result.leases().orElseThrow());
+    drill.print(result, options.dir());
+    return drill.part(result);
   }
 }

@@ -1,11 +1,11 @@
 package io.keelmq.chaos.drills;
 
 import io.grpc.StatusRuntimeException;
-import io.keelmq.chaos.checks.Stored;
 import io.keelmq.chaos.faults.DamageKind;
 import io.keelmq.chaos.faults.DamageKind.Done;
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.faults.ReplicaAccess;
+import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
@@ -43,7 +43,7 @@ final class DamageRound {
   /**
    * The result of one round.
    *
-   * @param found from the replica's metrics, like the next three
+   * @param found from the replica's metrics, like the next two
    * @param wrong messages read meanwhile that differed from what was sent
    * @param refusedReads reads refused meanwhile
    */
@@ -52,11 +52,22 @@ final class DamageRound {
       boolean newIncarnation,
       long found,
       long repairs,
-      long scrubDamage,
       long rebuiltSidecars,
       long wrong,
       long refusedReads,
-      long millis) {}
+      long millis) {
+    Json json() {
+      return new Json()
+          .putTexts("damage", damages.stream().map(Object::toString).toList())
+          .put("new_incarnation", newIncarnation)
+          .put("found", found)
+          .put("repairs", repairs)
+          .put("rebuilt_sidecars", rebuiltSidecars)
+          .put("refused_reads", refusedReads)
+          .put("wrong", wrong)
+          .put("back_ms", millis);
+    }
+  }
 
   private DamageRound() {}
 
@@ -90,7 +101,7 @@ final class DamageRound {
             node.id() + " has not recovered after " + damages + ": " + cluster.tail(node, 30));
       }
       refused += read(node, topic, wrong) ? 0 : 1;
-      Waiting.until(Duration.ofMillis(500), () -> false);
+      Waiting.pause(Duration.ofMillis(500));
     }
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
     faults.note(node.id() + " has recovered");
@@ -99,7 +110,6 @@ final class DamageRound {
         !peerId(node).equals(before),
         metric(node, "keelmq_damage_found_total"),
         metric(node, "keelmq_damage_repairs_total"),
-        metric(node, "keelmq_scrub_damage_total"),
         metric(node, "keelmq_rebuilt_sidecars_total"),
         wrong.get(),
         refused,
@@ -108,7 +118,7 @@ final class DamageRound {
 
   /** Whether it is a voter, and all its data has been read since its start. */
   private static boolean isBack(Node node) {
-    Optional<ReplicaStatus> status = status(node);
+    Optional<ReplicaStatus> status = ReplicaAccess.statusIfAnswered(node);
     if (status.isEmpty() || !status.get().getReady()) {
       return false;
     }
@@ -124,29 +134,15 @@ final class DamageRound {
    */
   private static boolean read(Node node, String topic, AtomicLong wrong) {
     try (var replica = new ReplicaAccess(node)) {
-      replica.read(topic, stored -> count(stored, wrong));
+      replica.read(topic, stored -> wrong.addAndGet(stored.intact() ? 0 : 1));
       return true;
     } catch (StatusRuntimeException | IllegalStateException | UncheckedIOException e) {
       return false;
     }
   }
 
-  private static void count(Stored stored, AtomicLong wrong) {
-    if (!stored.intact()) {
-      wrong.incrementAndGet();
-    }
-  }
-
-  private static Optional<ReplicaStatus> status(Node node) {
-    try (var replica = new ReplicaAccess(node)) {
-      return Optional.of(replica.status());
-    } catch (StatusRuntimeException e) {
-      return Optional.empty();
-    }
-  }
-
   private static String peerId(Node node) {
-    return status(node).map(ReplicaStatus::getPeerId).orElse("");
+    return ReplicaAccess.statusIfAnswered(node).map(ReplicaStatus::getPeerId).orElse("");
   }
 
   /** 0 if its ops page does not respond. */

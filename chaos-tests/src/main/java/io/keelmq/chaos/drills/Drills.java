@@ -4,11 +4,11 @@ import static io.keelmq.chaos.run.ChaosOptions.require;
 
 import io.keelmq.chaos.faults.DamageKind;
 import io.keelmq.chaos.faults.DamageKind.How;
+import io.keelmq.chaos.faults.Fault;
 import io.keelmq.chaos.power.PowerPlan;
 import io.keelmq.chaos.report.Part;
 import io.keelmq.chaos.report.Progress;
 import io.keelmq.chaos.run.ChaosOptions;
-import io.keelmq.chaos.run.Fault;
 import io.keelmq.failpoint.Failpoint;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -118,22 +118,24 @@ public final class Drills {
     require(toleranceMillis.orElse(0L) >= 0, "--tolerance-ms: expected at least 0");
     require(retentionSeconds > 0, "--retention: expected at least 1");
     if (options.faults().contains(Fault.RETENTION)) {
-      new RetentionRounds(options, this).check();
+      RetentionRounds.check(options, this);
     }
   }
 
-  public Part run(Fault drill, ChaosOptions options, Progress progress) throws IOException {
-    return switch (drill) {
-      case CONSUMERS -> ConsumeChaos.run(options, this, progress);
-      case POWER_LOSS -> new PowerLoss(options, this, progress).run();
-      case DAMAGE -> new DamageRounds(options, this, progress).run();
-      case BIT_FLIP -> new BitFlips(options, progress).run();
-      case FULL_DISK, FAILING_DISK -> new DiskRounds(drill, options, progress).run();
-      case FAILPOINTS -> new FailpointRounds(options, this, progress).run();
-      case MEMBERS -> new MemberKills(options, progress).run();
-      case UPGRADE -> UpgradeRounds.run(options, this, progress);
-      case RETENTION -> new RetentionRounds(options, this).run(progress);
-      default -> throw new IllegalArgumentException(drill.label() + " is not a drill");
+  public Part run(Fault fault, ChaosOptions options, Progress progress) throws IOException {
+    var drill = new Drill(fault, options, this, progress);
+    return switch (fault) {
+      case CONSUMERS -> ConsumeChaos.run(drill);
+      case POWER_LOSS -> PowerLoss.run(drill);
+      case DAMAGE -> DamageRounds.run(drill);
+      case BIT_FLIP -> BitFlips.run(drill);
+      case FULL_DISK -> DiskRounds.full(drill);
+      case FAILING_DISK -> DiskRounds.failing(drill);
+      case FAILPOINTS -> FailpointRounds.run(drill);
+      case MEMBERS -> MemberKills.run(drill);
+      case UPGRADE -> UpgradeRounds.run(drill);
+      case RETENTION -> RetentionRounds.run(drill);
+      default -> throw new IllegalArgumentException(fault.label() + " is not a drill");
     };
   }
 }

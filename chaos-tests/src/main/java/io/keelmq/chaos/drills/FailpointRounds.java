@@ -8,18 +8,11 @@ import io.keelmq.chaos.kills.Rounds;
 import io.keelmq.chaos.kills.Rounds.Kill;
 import io.keelmq.chaos.kills.StoreCrashes;
 import io.keelmq.chaos.report.Part;
-import io.keelmq.chaos.report.Progress;
-import io.keelmq.chaos.run.ChaosOptions;
-import io.keelmq.chaos.run.ChaosPlan;
 import io.keelmq.chaos.run.ChaosResult;
-import io.keelmq.chaos.run.ChaosRun;
-import io.keelmq.chaos.run.Fault;
 import io.keelmq.common.Json;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.local.Node;
-import io.keelmq.local.Seed;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,53 +25,44 @@ import java.util.Set;
 final class FailpointRounds {
 
   private static final Duration PATIENCE = Duration.ofMinutes(5);
-
   private static final int AT_A_TIME = 2;
 
-  private Optional<ChaosResult> history = Optional.empty();
-  private final ChaosOptions shared;
-  private final Drills own;
-  private final Progress progress;
-
-  FailpointRounds(ChaosOptions shared, Drills own, Progress progress) {
-    this.shared = shared;
-    this.own = own;
-    this.progress = progress;
-  }
+  private FailpointRounds() {}
 
   /** All rigs that reach failpoints in a child of this JVM. */
   static List<CrashScenario> rigs() {
     return List.of(new LogCrashes(), new StoreCrashes(), new ReplicaCrashes());
   }
 
-  Part run() throws IOException {
-    Path folder = Files.createTempDirectory("keelmq-failpoints-");
-    var outcomes = new ArrayList<Outcome>(new Rounds(folder, AT_A_TIME).run(kills(), this::report));
-    Seed used = shared.seed();
-    outcomes.addAll(brokers(folder, used));
-    Set<Failpoint> neverHit = neverHit(outcomes);
-    long broken = outcomes.stream().filter(each -> !each.problems().isEmpty()).count();
-    boolean historyHolds = history.map(ChaosResult::holds).orElse(true);
+  static Part run(Drill drill) throws IOException {
+    Path folder = drill.folder();
+    var outcomes =
+        new ArrayList<>(
+            new Rounds(folder, AT_A_TIME).run(kills(drill), each -> drill.report(json(each))));
+    Optional<ChaosResult> history = killBrokers(drill, folder.resolve("brokers"), outcomes);
+
+    var neverHit = EnumSet.copyOf(drill.own.failpoints);
+    outcomes.stream().filter(Outcome::died).map(Outcome::failpoint).forEach(neverHit::remove);
     var problems = new ArrayList<>(history.map(ChaosResult::problems).orElse(List.of()));
     neverHit.forEach(failpoint -> problems.add("VOID: no process reached " + failpoint));
     outcomes.stream()
         .filter(each -> !each.problems().isEmpty())
         .forEach(each -> problems.add(each.toString()));
-    Json figures =
-        summary(used, outcomes, neverHit, broken, historyHolds)
-            .putObjects("outcomes", outcomes.stream().map(FailpointRounds::json).toList());
-    return new Part(Fault.FAILPOINTS.label(), problems, figures);
+    var figures =
+        new Json()
+            .put("seed", drill.seed().value())
+            .put("failpoints", Failpoint.values().length)
+            .put("kills", outcomes.stream().filter(Outcome::died).count())
+            .putTexts("never_hit", neverHit.stream().map(Failpoint::name).toList());
+    history.ifPresent(result -> figures.put("history", result.json(1)));
+    return drill.part(problems, drill.figures(figures));
   }
 
-  private boolean isWanted(Failpoint failpoint) {
-    return own.failpoints.contains(failpoint);
-  }
-
-  private List<Kill> kills() {
+  private static List<Kill> kills(Drill drill) {
     var kills = new ArrayList<Kill>();
     for (CrashScenario scenario : rigs()) {
-      for (Failpoint failpoint : scenario.failpoints()) {
-        for (long hit = 1; hit <= shared.fixedRounds(1) && isWanted(failpoint); hit++) {
+      for (Failpoint failpoint : wanted(drill, scenario.failpoints())) {
+        for (long hit = 1; hit <= drill.options.fixedRounds(1); hit++) {
           kills.add(new Kill(scenario, failpoint, hit));
         }
       }
@@ -86,69 +70,32 @@ final class FailpointRounds {
     return kills;
   }
 
-  private List<Outcome> brokers(Path folder, Seed used) {
-    List<Failpoint> wanted = BrokerDeaths.failpoints().stream().filter(this::isWanted).toList();
-    var outcomes = new ArrayList<Outcome>();
+  /** Adds to the outcomes. Returns the result of the cluster; empty if no failpoint needs one. */
+  private static Optional<ChaosResult> killBrokers(
+      Drill drill, Path folder, List<Outcome> outcomes) {
+    List<Failpoint> wanted = wanted(drill, BrokerDeaths.failpoints());
     if (wanted.isEmpty()) {
-      return outcomes;
+      return Optional.empty();
     }
-    var plan =
-        new ChaosPlan(
-            "failpoint-rounds", used, DamageRounds.workload(), 500, 0, PATIENCE, PATIENCE);
-    ChaosResult result =
-        new ChaosRun(BrokerDeaths.cluster(folder.resolve("brokers"), used), plan)
-            .run(
-                faults -> {
-                  BrokerDeaths.awaitSnapshots(faults);
-                  List<Node> nodes = faults.cluster().brokers();
-                  for (Failpoint failpoint : wanted) {
-                    Node node = nodes.get(outcomes.size() % nodes.size());
-                    Outcome outcome = BrokerDeaths.run(faults, node, failpoint);
-                    report(outcome);
-                    outcomes.add(outcome);
-                  }
-                });
-    progress.line(result.text());
-    history = Optional.of(result);
-    return outcomes;
+    var plan = drill.plan(DamageRounds.workload(), 500, 0).withDeadlines(PATIENCE, PATIENCE);
+    return Optional.of(
+        drill.run(
+            BrokerDeaths.cluster(folder, drill.seed()),
+            plan,
+            faults -> {
+              BrokerDeaths.awaitSnapshots(faults);
+              List<Node> nodes = faults.cluster().brokers();
+              for (int i = 0; i < wanted.size(); i++) {
+                Outcome outcome =
+                    BrokerDeaths.run(faults, nodes.get(i % nodes.size()), wanted.get(i));
+                drill.report(json(outcome));
+                outcomes.add(outcome);
+              }
+            }));
   }
 
-  /** Printed immediately, so that the results remain if the run is ended early. */
-  private void report(Outcome outcome) {
-    progress.line(outcome.toString());
-  }
-
-  /** The requested failpoints that no process reached. */
-  private Set<Failpoint> neverHit(List<Outcome> outcomes) {
-    var neverHit = EnumSet.allOf(Failpoint.class);
-    neverHit.removeIf(failpoint -> !isWanted(failpoint));
-    outcomes.stream().filter(Outcome::died).map(Outcome::failpoint).forEach(neverHit::remove);
-    return neverHit;
-  }
-
-  private Json summary(
-      Seed used,
-      List<Outcome> outcomes,
-      Set<Failpoint> neverHit,
-      long broken,
-      boolean historyHolds) {
-    var summary =
-        new Json()
-            .put("tool", "failpoint-rounds")
-            .put("seed", used.value())
-            .put("failpoints", Failpoint.values().length)
-            .put("kills", outcomes.stream().filter(Outcome::died).count())
-            .putTexts("never_hit", neverHit.stream().map(Failpoint::name).toList())
-            .put("broken", broken)
-            .put("history_holds", historyHolds);
-    history.ifPresent(
-        result ->
-            summary
-                .put("acked", result.counts().acked())
-                .put("failed", result.counts().failed())
-                .put("unknown", result.counts().unknown())
-                .putTexts("problems", result.problems()));
-    return summary;
+  private static List<Failpoint> wanted(Drill drill, Set<Failpoint> reached) {
+    return reached.stream().filter(drill.own.failpoints::contains).toList();
   }
 
   private static Json json(Outcome outcome) {
@@ -157,7 +104,6 @@ final class FailpointRounds {
         .put("hit", outcome.hit())
         .put("rig", outcome.scenario())
         .put("died", outcome.died())
-        .put("reopened_ok", outcome.problems().isEmpty())
         .putTexts("problems", outcome.problems())
         .put("ms", outcome.millis());
   }

@@ -61,16 +61,15 @@ final class MemberRound {
   private final LocalCluster cluster;
   private final Admin admin;
 
-  MemberRound(Faults faults, Admin admin) {
+  MemberRound(Faults faults) {
     this.faults = faults;
     this.cluster = faults.cluster();
-    this.admin = admin;
+    this.admin = faults.client().admin();
   }
 
   Outcome run(MemberChange.Kind kind, Victim victim) {
     List<Node> brokers = cluster.brokers();
-    Optional<Node> leaving =
-        kind.takes() ? Optional.of(brokers.get(faults.draw(0, brokers.size()))) : Optional.empty();
+    Optional<Node> leaving = kind.takes() ? Optional.of(faults.drawOne(brokers)) : Optional.empty();
     var change = new MemberChange(kind, cluster, admin, leaving);
     Set<String> before = addresses(brokers);
     faults.note(kind + leaving.map(node -> " of " + node.id()).orElse("") + " begins");
@@ -130,7 +129,7 @@ final class MemberRound {
             MemberStage.CATCHING_UP,
             MemberStage.CATCHING_UP,
             MemberStage.VOTER);
-    return stages.get(faults.draw(0, stages.size()));
+    return faults.drawOne(stages);
   }
 
   private Optional<Node> victim(Victim victim, MemberChange change) {
@@ -159,28 +158,26 @@ final class MemberRound {
   /** The Raft addresses of all members and learners, from the leader's Raft node. */
   private Set<String> configuration() {
     var found = new HashSet<String>();
-    boolean led =
-        Waiting.until(
-            PROGRESS,
-            () -> {
-              Optional<ReplicaStatus> leader =
-                  admin
-                      .replicaStatus(cluster.leader().client().toString())
-                      .filter(status -> status.getRole() == ReplicaRole.LEADER);
-              found.clear();
-              leader.ifPresent(
-                  status -> {
-                    found.add(address(status.getPeerId()));
-                    status.getPeersList().stream()
-                        .map(PeerProgress::getPeerId)
-                        .map(MemberRound::address)
-                        .forEach(found::add);
-                  });
-              return found.size() > 1;
-            });
-    if (!led) {
-      throw new IllegalStateException("there is no leader: " + cluster.status());
-    }
+    faults.await(
+        "a leader reports its members",
+        PROGRESS,
+        () -> {
+          Optional<ReplicaStatus> leader =
+              admin
+                  .replicaStatus(cluster.leader().client().toString())
+                  .filter(status -> status.getRole() == ReplicaRole.LEADER);
+          found.clear();
+          leader.ifPresent(
+              status -> {
+                found.add(address(status.getPeerId()));
+                status.getPeersList().stream()
+                    .map(PeerProgress::getPeerId)
+                    .map(MemberRound::address)
+                    .forEach(found::add);
+              });
+          return found.size() > 1;
+        });
+
     return found;
   }
 

@@ -1,11 +1,8 @@
 package io.keelmq.chaos.drills;
 
-import io.keelmq.chaos.power.PowerDisks;
+import io.keelmq.chaos.faults.PowerDisks;
 import io.keelmq.chaos.power.PowerPlan;
 import io.keelmq.chaos.report.Part;
-import io.keelmq.chaos.report.Progress;
-import io.keelmq.chaos.run.ChaosOptions;
-import io.keelmq.chaos.run.Fault;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.Seed;
@@ -30,18 +27,10 @@ final class PowerLoss {
   /** After these, the history of a cluster is checked, and a new cluster follows. */
   private static final int ROUNDS_PER_CLUSTER = 10;
 
-  private final ChaosOptions shared;
-  private final Drills own;
-  private final Progress progress;
+  private PowerLoss() {}
 
-  PowerLoss(ChaosOptions shared, Drills own, Progress progress) {
-    this.shared = shared;
-    this.own = own;
-    this.progress = progress;
-  }
-
-  Part run() throws IOException {
-    Path base = own.disks.toAbsolutePath();
+  static Part run(Drill drill) throws IOException {
+    Path base = drill.own.disks.toAbsolutePath();
     Files.createDirectories(base);
     try (var channel =
             FileChannel.open(
@@ -53,22 +42,28 @@ final class PowerLoss {
             "another run uses " + base + "; choose another folder with --disks");
       }
       PowerDisks.freeLeftovers(base);
-      return run(base);
+      return run(drill, base);
     }
   }
 
-  private Part run(Path base) {
-    boolean canary = own.canary;
-    int rounds = shared.rounds(ROUNDS);
-    IntPredicate continues = shared.continues(ROUNDS);
-    Seed chosen = shared.seed();
+  private static Part run(Drill drill, Path base) {
+    boolean canary = drill.own.canary;
+    // A canary neither rolls its log nor takes snapshots.
+    List<PowerPlan.Moment> moments = canary ? List.of(PowerPlan.Moment.ANY) : drill.own.moments;
+    int rounds = drill.options.rounds(ROUNDS);
+    IntPredicate continues = drill.options.continues(ROUNDS);
+    Seed chosen = drill.options.seed();
     var tally = new PowerTally(chosen);
     // A canary cluster can lose its messages only once.
     int perCluster = canary ? 1 : ROUNDS_PER_CLUSTER;
     for (int done = 0; continues.test(done) && (canary || !tally.isBroken()); done += perCluster) {
       var plan =
           new PowerPlan(
-              Math.min(perCluster, rounds - done), own.replicas, moments(), own.torn, canary);
+              Math.min(perCluster, rounds - done),
+              drill.own.replicas,
+              moments,
+              drill.own.torn,
+              canary);
       Path folder = base.resolve("run-" + chosen.value() + "-" + (done / perCluster + 1));
       if (Files.exists(folder)) {
         throw new ClusterFailure(
@@ -79,27 +74,20 @@ final class PowerLoss {
       var batchSeed = new Seed(chosen.value() + done / perCluster);
       PowerLossRun.Outcome outcome =
           new PowerLossRun(folder, batchSeed, plan)
-              .run(round -> progress.line(round.json(before + round.number()).toString()));
+              .run(round -> drill.print(round.json(before + round.number()).toString()));
       tally.add(outcome);
-      progress.line(outcome.result().text());
       if (canary) {
+        drill.print(outcome.result().text());
         ClusterFolder.deleteTree(folder);
-      } else if (!outcome.result().holds()) {
-        progress.line("history, logs and disks are in " + folder);
+      } else {
+        drill.print(outcome.result(), folder);
       }
     }
     List<String> undetected =
         tally.sawLoss()
             ? List.of()
             : List.of("the canary lost no message, or its loss was not detected");
-    return new Part(
-        Fault.POWER_LOSS.label(),
-        canary ? undetected : tally.problems(),
-        tally.json(own.replicas, moments(), canary));
-  }
-
-  /** A canary neither rolls its log nor takes snapshots. */
-  private List<PowerPlan.Moment> moments() {
-    return own.canary ? List.of(PowerPlan.Moment.ANY) : own.moments;
+    return drill.part(
+        canary ? undetected : tally.problems(), tally.json(drill.own.replicas, moments, canary));
   }
 }

@@ -1,7 +1,6 @@
 package io.keelmq.chaos.drills;
 
-import io.keelmq.chaos.power.PowerCut;
-import io.keelmq.chaos.power.PowerDisks;
+import io.keelmq.chaos.faults.PowerDisks;
 import io.keelmq.chaos.power.PowerPlan;
 import io.keelmq.chaos.power.PowerRound;
 import io.keelmq.chaos.power.PowerRounds;
@@ -26,6 +25,7 @@ import java.util.function.Consumer;
  */
 final class PowerLossRun {
 
+  private static final long DISK_BYTES = 1L << 30;
   private static final List<String> BROKERS = List.of("n1", "n2", "n3");
 
   /** The smallest sizes: about once a second a segment is created and a snapshot is taken. */
@@ -54,11 +54,6 @@ final class PowerLossRun {
     long onNoDisk() {
       return rounds.stream().mapToLong(round -> round.onDisk().nowhere()).max().orElse(0);
     }
-
-    /** Whether messages were on no disk; this does not depend on whether the group recovered. */
-    boolean sawLoss() {
-      return onNoDisk() > 0;
-    }
   }
 
   /**
@@ -66,25 +61,21 @@ final class PowerLossRun {
    *     message says which
    */
   Outcome run(Consumer<PowerRound> reported) {
-    // Checked first: if it fails, there is nothing to clean up.
-    PowerCut.start().close();
-    Outcome outcome = runOnDisks(reported);
+    Outcome outcome;
+    try (var disks = PowerDisks.create(folder, BROKERS, DISK_BYTES)) {
+      var rounds = new PowerRounds(plan, disks, reported);
+      outcome = new Outcome(judged(rounds), rounds.rounds());
+    }
     if (outcome.result().holds()) {
       ClusterFolder.deleteTree(folder);
     }
     return outcome;
   }
 
-  private Outcome runOnDisks(Consumer<PowerRound> reported) {
-    try (var disks = PowerDisks.create(folder, BROKERS)) {
-      var rounds = new PowerRounds(plan, disks, reported);
-      return new Outcome(judged(rounds), rounds.rounds());
-    }
-  }
-
   private ChaosResult judged(PowerRounds rounds) {
     try {
-      return new ChaosRun(options(), chaosPlan()).run(rounds::inject);
+      return new ChaosRun(options(), chaosPlan())
+          .runWithClients((faults, clients) -> rounds.inject(faults, clients.history()));
     } catch (ClusterFailure e) {
       if (!plan.expectsLoss() || rounds.rounds().isEmpty()) {
         throw e;
@@ -107,13 +98,7 @@ final class PowerLossRun {
     var patience = Duration.ofSeconds(plan.expectsLoss() ? 10 : 600);
     var drain = Duration.ofSeconds(plan.expectsLoss() ? 5 : 120);
     var workload = new WorkloadOptions(3, 8, 4, 64, 3_072, 200, 512, patience);
-    return new ChaosPlan(
-        "power-loss",
-        seed,
-        workload,
-        300L * plan.rounds(),
-        plan.rounds(),
-        drain,
-        PowerRounds.START_DEADLINE);
+    return new ChaosPlan("power-loss", seed, workload, 300L * plan.rounds(), plan.rounds())
+        .withDeadlines(drain, PowerRounds.START_DEADLINE);
   }
 }

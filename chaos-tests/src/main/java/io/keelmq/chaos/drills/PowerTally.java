@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /** The results of all clusters in a power loss run. Owned by one thread. */
 final class PowerTally {
@@ -19,41 +20,29 @@ final class PowerTally {
   private final Seed seed;
   private final long startNanos = System.nanoTime();
   private final double loadAtStart = load();
-  private final List<ChaosResult> results = new ArrayList<>();
-  private final List<PowerRound> rounds = new ArrayList<>();
-  private final List<String> problems = new ArrayList<>();
-  private final List<String> broken = new ArrayList<>();
-  private long onNoDisk;
-  private long missing;
-  private boolean sawLoss = true;
+  private final List<PowerLossRun.Outcome> clusters = new ArrayList<>();
 
   PowerTally(Seed seed) {
     this.seed = seed;
   }
 
   void add(PowerLossRun.Outcome outcome) {
-    results.add(outcome.result());
-    rounds.addAll(outcome.rounds());
-    problems.addAll(outcome.result().problems());
-    broken.addAll(outcome.result().broken());
-    onNoDisk += outcome.onNoDisk();
-    missing += outcome.result().goneMessages();
-    sawLoss &= outcome.sawLoss();
+    clusters.add(outcome);
   }
 
   List<String> problems() {
-    return List.copyOf(problems);
+    return results().flatMap(result -> result.problems().stream()).toList();
   }
 
   boolean isBroken() {
-    return !problems.isEmpty();
+    return !problems().isEmpty();
   }
 
   /**
    * For a canary: whether each of its clusters lost acknowledged messages and the run detected it.
    */
   boolean sawLoss() {
-    return sawLoss && !results.isEmpty();
+    return !clusters.isEmpty() && clusters.stream().allMatch(cluster -> cluster.onNoDisk() > 0);
   }
 
   Json json(PowerPlan.Kind kind, List<PowerPlan.Moment> asked, boolean canary) {
@@ -61,7 +50,7 @@ final class PowerTally {
     var moments = new TreeMap<String, Integer>();
     var missed = new TreeMap<String, Integer>();
     var failpoints = new TreeMap<String, Integer>();
-    long torn = 0;
+    List<PowerRound> rounds = clusters.stream().flatMap(it -> it.rounds().stream()).toList();
     for (PowerRound round : rounds) {
       int count = round.victims().size();
       cuts.merge(count == 1 ? "one" : count == 2 ? "two" : "all", 1, Integer::sum);
@@ -72,10 +61,9 @@ final class PowerTally {
         // The power was lost, but not at the intended moment, so that moment is not covered.
         missed.merge(round.moment().name(), 1, Integer::sum);
       }
-      torn += round.torn().size();
     }
     var pauses =
-        results.stream()
+        results()
             .flatMap(result -> result.pauses().stream())
             .map(Pauses.Pause::longestGapNanos)
             .toList();
@@ -86,27 +74,29 @@ final class PowerTally {
         .put("kind", kind.name())
         .putTexts("moment", asked.stream().map(PowerPlan.Moment::name).toList())
         .put("rounds", rounds.size())
-        .put("clusters", results.size())
+        .put("clusters", clusters.size())
         .put("cuts", counts(cuts))
         .put("moments_seen", counts(moments))
         .put("moments_missed", counts(missed))
         .put("died_at", counts(failpoints))
-        .put("torn_disks", torn)
+        .put("torn_disks", rounds.stream().mapToLong(round -> round.torn().size()).sum())
         .put("invoked", sum(ChaosResult.Counts::invoked))
         .put("acked", sum(ChaosResult.Counts::acked))
         .put("failed", sum(ChaosResult.Counts::failed))
         .put("unknown", sum(ChaosResult.Counts::unknown))
         .put("delivered", sum(ChaosResult.Counts::delivered))
         .put("stored_on_replicas", sum(ChaosResult.Counts::storedOnReplicas))
-        .put("acked_on_too_few_disks", most(rounds.stream().map(r -> r.onDisk().tooFew()).toList()))
-        .put("acked_on_no_disk", onNoDisk)
-        .put("acked_missing_on_replicas", missing)
+        .put(
+            "acked_on_too_few_disks",
+            rounds.stream().mapToLong(round -> round.onDisk().tooFew()).max().orElse(0))
+        .put("acked_on_no_disk", clusters.stream().mapToLong(PowerLossRun.Outcome::onNoDisk).sum())
+        .put("acked_missing_on_replicas", results().mapToLong(ChaosResult::goneMessages).sum())
         .put("pauses_ms", Pauses.summary(pauses))
         .put("load_at_start", loadAtStart)
         .put("load_at_end", load())
         .put("seconds", (System.nanoTime() - startNanos) / 1e9)
-        .putTexts("broken", broken)
-        .putTexts("problems", problems);
+        .putTexts("broken", results().flatMap(result -> result.broken().stream()).toList())
+        .putTexts("problems", problems());
   }
 
   private static Json counts(Map<String, Integer> counts) {
@@ -116,11 +106,11 @@ final class PowerTally {
   }
 
   private long sum(ToLongFunction<ChaosResult.Counts> field) {
-    return results.stream().map(ChaosResult::counts).mapToLong(field).sum();
+    return results().map(ChaosResult::counts).mapToLong(field).sum();
   }
 
-  private static long most(List<Long> values) {
-    return values.stream().mapToLong(Long::longValue).max().orElse(0);
+  private Stream<ChaosResult> results() {
+    return clusters.stream().map(PowerLossRun.Outcome::result);
   }
 
   private static double load() {

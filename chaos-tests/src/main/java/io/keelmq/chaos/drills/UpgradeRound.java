@@ -4,11 +4,12 @@ import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.chaos.drills.UpgradePlan.Move;
 import io.keelmq.chaos.drills.UpgradePlan.Side;
 import io.keelmq.chaos.drills.UpgradeVerdict.Size;
+import io.keelmq.chaos.faults.DiskScan;
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.client.GroupLevels;
-import io.keelmq.client.KeelClient;
 import io.keelmq.client.RequestRejected;
+import io.keelmq.common.Json;
 import io.keelmq.local.CatchUp;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
@@ -19,10 +20,6 @@ import io.keelmq.local.Release;
 import io.keelmq.local.RollingRestart;
 import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.Topic;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,18 +48,10 @@ final class UpgradeRound {
   private static final String TOPIC_BY_SIZE = "by-size";
   private static final long RETENTION_BYTES = 1 << 20;
   private static final String SNAPSHOT_INSTALLS = "keelmq_snapshot_installs_total";
-  private static final String SET_ASIDE = "set-aside-*";
-
-  /**
-   * A node that was moved to another release.
-   *
-   * @param role its role when it was stopped
-   */
-  record Step(String node, String role, Side to, long stopMillis, long readyMillis) {}
 
   private final Map<Side, Release> releases;
   private final UpgradeVerdict verdict;
-  private final List<Step> steps = new ArrayList<>();
+  private final List<Json> steps = new ArrayList<>();
   private final Set<Side> sentSnapshots = EnumSet.noneOf(Side.class);
   private final Set<Side> killed = EnumSet.noneOf(Side.class);
   private Faults faults;
@@ -79,13 +68,15 @@ final class UpgradeRound {
     this.verdict = verdict;
   }
 
-  List<Step> steps() {
-    return List.copyOf(steps);
-  }
-
-  /** How long the level took to rise after the last broker's step; -1 if it did not rise. */
-  long riseMillis() {
-    return riseMillis;
+  /** The figures of the round. The time of the level's rise is -1 if it did not rise. */
+  Json json() {
+    var sizes = new Json();
+    verdict.sizesWhileMixed().forEach((leader, size) -> sizes.put(leader.name(), size.name()));
+    return new Json()
+        .putObjects("steps", steps)
+        .put("level_rose_ms", riseMillis)
+        .put("retention_by_size_while_mixed_by_leader", sizes)
+        .put("old_one_on_the_raised_group", verdict.refusal());
   }
 
   /** Runs the plan on a cluster that was started from the old release. */
@@ -93,51 +84,40 @@ final class UpgradeRound {
     faults = to;
     cluster = faults.cluster();
 
-    try (var client = KeelClient.connect(cluster.endpoints())) {
-      faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
-      verdict.supportedByOld(supported(cluster.leader()));
-      Side leads = faults.draw(0, 2) == 0 ? Side.OLD : Side.NEW;
-      for (int i = 0; i < plan.moves().size(); i++) {
-        Move move = plan.moves().get(i);
-        Map<Side, List<Node>> brokers = plan.brokersAfter(i + 1);
-        mayRise = brokers.get(Side.OLD).isEmpty();
-        move(client, move);
-        if (move.node().isBroker() && mayRise) {
-          rise(client);
-        } else if (move.node().isBroker() && !brokers.get(Side.NEW).isEmpty()) {
-          mixed(client, brokers, leads);
-          leads = leads.other();
-        }
+    faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
+    verdict.supportedByOld(ReplicaAccess.statusOf(cluster.leader()).getFeatureLevelMost());
+    Side leads = faults.draw(0, 2) == 0 ? Side.OLD : Side.NEW;
+    for (int i = 0; i < plan.moves().size(); i++) {
+      Move move = plan.moves().get(i);
+      Map<Side, List<Node>> brokers = plan.brokersAfter(i + 1);
+      mayRise = brokers.get(Side.OLD).isEmpty();
+      move(move);
+      if (move.node().isBroker() && mayRise) {
+        rise();
+      } else if (move.node().isBroker() && !brokers.get(Side.NEW).isEmpty()) {
+        mixed(brokers, leads);
+        leads = leads.other();
       }
-      verdict.sizeAfterRise(topicBySize(client));
-      faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
-      startOldOne(client);
-      faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
-      sample();
     }
+    verdict.sizeAfterRise(topicBySize());
+    faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
+    startOldOne();
+    faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
+    sample();
     verdict.problems().forEach(faults::problem);
   }
 
-  private static int supported(Node node) {
-    try (var replica = new ReplicaAccess(node)) {
-      return replica.status().getFeatureLevelMost();
-    }
-  }
-
-  private void move(KeelClient client, Move move) {
+  private void move(Move move) {
     Node node = move.node();
-    var done =
-        restart(client)
-            .restart(
-                node,
-                stopping -> {
-                  faults.note("replace " + stopping.id() + " by " + move.to());
-                  faults.count("replaced");
-                  faults.disturb();
-                  cluster.install(stopping, releases.get(move.to()));
-                });
-    faults.note(node.id() + " is ready");
-    steps.add(new Step(node.id(), done.role(), move.to(), done.stopMillis(), done.startMillis()));
+    faults.count("replaced");
+    var done = restart(node, move.to());
+    steps.add(
+        new Json()
+            .put("node", node.id())
+            .put("was", done.role())
+            .put("to", move.to().name())
+            .put("stop_ms", done.stopMillis())
+            .put("ready_ms", done.startMillis()));
     if (move.to() == Side.OLD) {
       verdict.wentBack();
     }
@@ -145,20 +125,29 @@ final class UpgradeRound {
     sample();
   }
 
-  private RollingRestart restart(KeelClient client) {
-    return new RollingRestart(cluster, new CatchUp(client)::await, LIMITS);
+  private RollingRestart.Step restart(Node node, Side from) {
+    var step =
+        new RollingRestart(cluster, new CatchUp(faults.client())::await, LIMITS)
+            .restart(
+                node,
+                stopping -> {
+                  faults.disturb("restart " + node.id() + " from the release " + from);
+                  cluster.install(node, releases.get(from));
+                });
+    faults.note(node.id() + " is ready");
+    return step;
   }
 
   /**
    * A broker of that side becomes the leader and is killed; before that, its abilities are checked.
    */
-  private void mixed(KeelClient client, Map<Side, List<Node>> brokers, Side side) {
+  private void mixed(Map<Side, List<Node>> brokers, Side side) {
     if (!lead(brokers.get(side))) {
       verdict.flaw("no " + side + " broker led after " + TRANSFERS + " transfers");
       return;
     }
     verdict.ledWhileMixed(side);
-    verdict.sizeWhileMixed(side, topicBySize(client));
+    verdict.sizeWhileMixed(side, topicBySize());
     faults.awaitMoreOks(faults.draw(50, 200), PROGRESS);
     if (sentSnapshots.add(side)) {
       // An election during the transfer leaves open which release has sent the snapshot.
@@ -169,28 +158,20 @@ final class UpgradeRound {
     }
     // Only once for each side, because restarting a broker takes most of the time.
     if (killed.add(side)) {
-      killLeader();
+      faults.count("leader killed");
+      // The leader is restarted sometimes before the other replicas have elected a new one.
+      faults.killAndRestart(
+          List.of(cluster.leader()), faults.draw(0, 2) * 200L, PROGRESS, LIMITS.ready());
+      verdict.leaderKilledWhileMixed();
+      faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
     }
     sample();
-  }
-
-  /**
-   * Kills the leader; sometimes it is restarted before the other replicas have elected a new one.
-   */
-  private void killLeader() {
-    Node leader = cluster.leader();
-    faults.count("leader killed");
-    faults.kill(leader);
-    faults.awaitMoreOks(faults.draw(0, 2) * 200L, PROGRESS);
-    faults.startAll(List.of(leader), LIMITS.ready());
-    verdict.leaderKilledWhileMixed();
-    faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
   }
 
   /** Transfers leadership to one of these nodes; retries if another election comes first. */
   private boolean lead(List<Node> nodes) {
     for (int i = 0; i < TRANSFERS && !nodes.contains(cluster.leader()); i++) {
-      faults.transferLeadership(nodes.get(faults.draw(0, nodes.size())));
+      faults.transferLeadership(faults.drawOne(nodes));
       faults.awaitMoreOks(50, PROGRESS);
     }
     return nodes.contains(cluster.leader());
@@ -203,17 +184,10 @@ final class UpgradeRound {
    */
   private boolean sendSnapshot(Map<Side, List<Node>> brokers, Side side) {
     Node leader = cluster.leader();
-    try (var replica = new ReplicaAccess(leader)) {
-      // After the second snapshot, Raft's log begins later, so a new replica needs the snapshot.
-      replica.takeSnapshot();
-      faults.awaitMoreOks(faults.draw(100, 200), PROGRESS);
-      replica.takeSnapshot();
-    }
-    List<Node> receivers = brokers.get(side.other());
-    Node receiver = receivers.get(faults.draw(0, receivers.size()));
+    faults.dropLogUpTo(0, leader, PROGRESS);
+    Node receiver = faults.drawOne(brokers.get(side.other()));
     faults.wipe(receiver);
-    cluster.awaitVoter(receiver, LIMITS.ready());
-    faults.note(receiver.id() + " is a voter");
+    faults.awaitVoter(receiver, LIMITS.ready());
     boolean undisturbed = brokers.get(side).contains(leader) && cluster.leader().equals(leader);
     if (undisturbed && OpsProbe.metric(receiver, SNAPSHOT_INSTALLS) > 0) {
       verdict.cameBySnapshot(side.other());
@@ -222,10 +196,10 @@ final class UpgradeRound {
   }
 
   /** All brokers have the new release, so the level must rise without a command. */
-  private void rise(KeelClient client) {
+  private void rise() {
     long began = System.nanoTime();
     int level =
-        ReachedLevels.await(client, RISE).values().stream()
+        ReachedLevels.await(faults.client(), RISE).values().stream()
             .mapToInt(GroupLevels::now)
             .min()
             .orElse(0);
@@ -236,7 +210,7 @@ final class UpgradeRound {
     }
   }
 
-  private static Size topicBySize(KeelClient client) {
+  private Size topicBySize() {
     try {
       var wanted =
           Topic.newBuilder()
@@ -244,8 +218,8 @@ final class UpgradeRound {
               .setQueues(1)
               .setRetentionBytes(RETENTION_BYTES)
               .build();
-      long taken = client.admin().createTopic(wanted).getRetentionBytes();
-      client.admin().deleteTopic(TOPIC_BY_SIZE);
+      long taken = faults.client().admin().createTopic(wanted).getRetentionBytes();
+      faults.client().admin().deleteTopic(TOPIC_BY_SIZE);
       return taken == RETENTION_BYTES ? Size.TAKEN : Size.OVERLOOKED;
     } catch (RequestRejected e) {
       return Size.REFUSED;
@@ -253,8 +227,8 @@ final class UpgradeRound {
   }
 
   /** The old broker must exit while the others continue, and must leave its folder usable. */
-  private void startOldOne(KeelClient client) {
-    Node node = cluster.brokers().get(faults.draw(0, cluster.brokers().size()));
+  private void startOldOne() {
+    Node node = faults.drawOne(cluster.brokers());
     faults.note("start " + node.id() + " from the old release on the upgraded group");
     faults.count("old one on the raised group");
     faults.disturb();
@@ -272,14 +246,7 @@ final class UpgradeRound {
       }
     }
     faults.awaitMoreOks(faults.draw(100, 300), PROGRESS);
-    restart(client)
-        .restart(
-            node,
-            stopping -> {
-              faults.disturb();
-              cluster.install(stopping, releases.get(Side.NEW));
-            });
-    faults.note(node.id() + " is ready");
+    restart(node, Side.NEW);
   }
 
   /** Checks all nodes between two steps. */
@@ -294,23 +261,18 @@ final class UpgradeRound {
   }
 
   private void inspect(Node node) {
-    try (var replica = new ReplicaAccess(node)) {
-      ReplicaStatus status = replica.status();
-      if (!mayRise) {
-        verdict.levelBeforeRise(node.id(), status.getFeatureLevel());
-      }
-      status
-          .getDigestsList()
-          .forEach(each -> verdict.digest(node.id(), each.getIndex(), each.getDigest()));
-      status
-          .getRowSumsList()
-          .forEach(each -> verdict.sum(node.id(), each.getIndex(), each.getDigest()));
+    ReplicaStatus status = ReplicaAccess.statusOf(node);
+    if (!mayRise) {
+      verdict.levelBeforeRise(node.id(), status.getFeatureLevel());
     }
-    try (DirectoryStream<Path> aside = Files.newDirectoryStream(cluster.dataDir(node), SET_ASIDE)) {
-      aside.forEach(
-          folder -> verdict.flaw(node.id() + " has quarantined its data: " + folder.getFileName()));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    status
+        .getDigestsList()
+        .forEach(each -> verdict.digest(node.id(), each.getIndex(), each.getDigest()));
+    status
+        .getRowSumsList()
+        .forEach(each -> verdict.sum(node.id(), each.getIndex(), each.getDigest()));
+    for (Path folder : DiskScan.quarantined(cluster.dataDir(node))) {
+      verdict.flaw(node.id() + " has quarantined its data: " + folder.getFileName());
     }
   }
 }

@@ -173,7 +173,7 @@ final class UpgradeVerdict {
         "a broker of the old release ended on a folder of the upgraded group without one of %s: %s"
             .formatted(CLEAR, oldReleaseOutput));
     digests.end();
-    problems.addAll(digests.problems());
+    digests.examples().forEach(example -> problems.add("the digests do not agree: " + example));
     return problems;
   }
 

@@ -32,7 +32,7 @@ public final class ArmedBroker {
     this.node = node;
     this.failpoint = failpoint;
     this.log = cluster.logFile(node);
-    this.writtenBefore = size(log);
+    this.writtenBefore = log.toFile().length();
   }
 
   /** For the JVM of that start. */
@@ -61,14 +61,6 @@ public final class ArmedBroker {
           .anyMatch(Failpoint.line(failpoint, hit)::equals);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + log, e);
-    }
-  }
-
-  private static long size(Path file) {
-    try {
-      return Files.size(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot read " + file, e);
     }
   }
 }

@@ -47,6 +47,18 @@ public final class DiskScan {
     }
   }
 
+  /** The folders into which a replica has quarantined damaged data, the oldest first. */
+  public static List<Path> quarantined(Path folder) {
+    try (var entries = Files.list(folder)) {
+      return entries
+          .filter(entry -> entry.getFileName().toString().startsWith("set-aside-"))
+          .sorted()
+          .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot list " + folder, e);
+    }
+  }
+
   static void scan(byte[] bytes, Consumer<Payload> to) {
     var buffer = ByteBuffer.wrap(bytes);
     for (int at = 0; at + Payload.MIN_BYTES <= bytes.length; at++) {

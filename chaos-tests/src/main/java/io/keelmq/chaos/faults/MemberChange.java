@@ -12,14 +12,13 @@ import io.keelmq.v1.GroupReplica;
 import io.keelmq.v1.MemberStage;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * One change of a group's members as an operator makes it: by a command that may be interrupted at
  * any point and repeated until the change is complete. For one thread at a time.
  */
 public final class MemberChange {
-
-  static final String GROUP = "g0";
 
   private static final Duration GRACEFUL = Duration.ofSeconds(10);
 
@@ -55,10 +54,6 @@ public final class MemberChange {
     this.cluster = cluster;
     this.admin = admin;
     this.leaving = leaving;
-  }
-
-  Kind kind() {
-    return kind;
   }
 
   public Optional<Node> leaving() {
@@ -110,7 +105,7 @@ public final class MemberChange {
       if (outcome.isEmpty() || System.nanoTime() - end > 0) {
         return outcome;
       }
-      Waiting.until(Duration.ofMillis(500), () -> false);
+      Waiting.pause(Duration.ofMillis(500));
     }
   }
 
@@ -127,9 +122,13 @@ public final class MemberChange {
           if (now.isEmpty()) {
             boolean asLearner = kind == Kind.PROMOTE;
             admin.addReplica(
-                GROUP, node.id(), node.raft().toString(), node.client().toString(), asLearner);
+                Faults.FIRST_GROUP,
+                node.id(),
+                node.raft().toString(),
+                node.client().toString(),
+                asLearner);
           } else if (now.get().getStaysLearner() && now.get().getDurableIndex() > 0) {
-            admin.promoteReplica(GROUP, node.id());
+            admin.promoteReplica(Faults.FIRST_GROUP, node.id());
           }
           return now.filter(one -> one.getStage() == MemberStage.VOTER).isPresent();
         });
@@ -142,7 +141,7 @@ public final class MemberChange {
         () -> {
           Optional<GroupReplica> now = member(node);
           if (now.filter(one -> one.getStage() != MemberStage.LEAVING).isPresent()) {
-            admin.removeReplica(GROUP, node.id(), false);
+            admin.removeReplica(Faults.FIRST_GROUP, node.id(), false);
           }
           return now.isEmpty();
         });
@@ -161,22 +160,18 @@ public final class MemberChange {
   }
 
   private Optional<GroupReplica> member(Node node) {
-    return admin.replicas(GROUP).stream()
+    return admin.replicas(Faults.FIRST_GROUP).stream()
         .filter(one -> one.getNode().equals(node.id()))
         .findFirst();
   }
 
-  private interface Query {
-    boolean done();
-  }
-
-  private void await(Duration limit, Query query) {
+  private void await(Duration limit, BooleanSupplier query) {
     boolean done =
         Waiting.until(
             limit,
             () -> {
               try {
-                return query.done();
+                return query.getAsBoolean();
               } catch (RequestRejected e) {
                 throw e;
               } catch (KeelException e) {

@@ -59,12 +59,10 @@ public final class Nemesis {
   }
 
   public void killLeader() {
-    Node leader = faults.cluster().leader();
     faults.count("leader killed");
-    faults.kill(leader);
     // The old leader is restarted sometimes before an election, sometimes long after it.
-    faults.awaitMoreOks(faults.draw(0, 2) * 300L, PROGRESS);
-    faults.startAndAwait(leader);
+    faults.killAndRestart(
+        List.of(faults.cluster().leader()), faults.draw(0, 2) * 300L, PROGRESS, PROGRESS);
   }
 
   /**
@@ -86,16 +84,12 @@ public final class Nemesis {
   }
 
   public void killFollower() {
-    List<Node> followers = faults.cluster().followers();
-    Node follower = followers.get(faults.draw(0, followers.size()));
+    Node follower = faults.drawOne(faults.cluster().followers());
     faults.count("follower killed");
-    faults.kill(follower);
-    faults.awaitMoreOks(faults.draw(50, 300), PROGRESS);
-    faults.startAndAwait(follower);
+    faults.killAndRestart(List.of(follower), faults.draw(50, 300), PROGRESS, PROGRESS);
   }
 
   public void transferLeadership() {
-    List<Node> others = faults.cluster().followers();
-    faults.transferLeadership(others.get(faults.draw(0, others.size())));
+    faults.transferLeadership(faults.drawOne(faults.cluster().followers()));
   }
 }

@@ -13,6 +13,7 @@ import io.keelmq.v1.ReadBatch;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
+import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.StreamsGrpc;
 import io.keelmq.v1.Trimmed;
 import java.io.IOException;
@@ -46,6 +47,35 @@ public final class ReplicaAccess extends ReplicaConnection {
 
   public String node() {
     return node;
+  }
+
+  /**
+   * The status of a replica.
+   *
+   * @throws IllegalStateException if it does not answer
+   */
+  public static ReplicaStatus statusOf(Node node) {
+    return statusIfAnswered(node)
+        .orElseThrow(() -> new IllegalStateException(node.id() + " does not report its status"));
+  }
+
+  /** Empty while the replica is down or starts. */
+  public static Optional<ReplicaStatus> statusIfAnswered(Node node) {
+    try (var replica = new ReplicaConnection(node)) {
+      return Optional.of(replica.status());
+    } catch (StatusRuntimeException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Asks a replica for a snapshot. Returns false if it refuses or does not answer. */
+  public static boolean snapshot(Node node) {
+    try (var replica = new ReplicaConnection(node)) {
+      replica.takeSnapshot();
+      return true;
+    } catch (StatusRuntimeException e) {
+      return false;
+    }
   }
 
   /** The number of messages that a read of a topic would return; empty if the read fails. */

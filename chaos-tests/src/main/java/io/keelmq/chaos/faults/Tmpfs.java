@@ -1,78 +1,60 @@
 package io.keelmq.chaos.faults;
 
+import io.keelmq.local.ClusterFolder;
+import io.keelmq.local.Node;
 import io.keelmq.local.SystemCommand;
+import java.io.FileOutputStream;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
- * A file system of a few MiB in memory; needs root. Closing it deletes its content. For one thread.
+ * A file system of a few MiB in memory for each of the brokers n1 to n3; needs root. Closing them
+ * deletes their content. For one thread.
  */
 public final class Tmpfs implements AutoCloseable {
 
   private static final int BLOCK_BYTES = 64 << 10;
+  private static final String FILLER = "filler";
 
-  private final Path folder;
-  private final String reason;
+  private final Map<String, Path> mounted = new TreeMap<>();
+  private String problem = "";
 
-  private Tmpfs(Path folder, String reason) {
-    this.folder = folder;
-    this.reason = reason;
-  }
+  private Tmpfs() {}
 
-  static Tmpfs mount(Path folder, int mebibytes) throws IOException {
-    Files.createDirectories(folder);
-    return new Tmpfs(
-        folder,
-        SystemCommand.run(
-            "mount", "-t", "tmpfs", "-o", "size=" + mebibytes + "m", "tmpfs", "" + folder));
-  }
-
-  /** Mounts the data folders of a cluster's brokers, n1 to n3, each on its own file system. */
-  public static List<Tmpfs> mountData(Path dir, int mebibytes) throws IOException {
+  /** Mounts the data folders of a cluster that will be created in this folder. */
+  public static Tmpfs mountData(Path dir, int mebibytes) throws IOException {
     Path data = Files.createDirectories(dir.resolve("data"));
-    var mounted = new ArrayList<Tmpfs>();
+    var disks = new Tmpfs();
     for (String node : List.of("n1", "n2", "n3")) {
-      var disk = mount(data.resolveSibling("disk-" + node), mebibytes);
-      mounted.add(disk);
-      Files.createSymbolicLink(data.resolve(node), disk.folder());
+      Path folder = Files.createDirectories(dir.resolve("disk-" + node));
+      disks.problem =
+          SystemCommand.run(
+              "mount", "-t", "tmpfs", "-o", "size=" + mebibytes + "m", "tmpfs", "" + folder);
+      if (!disks.problem.isEmpty()) {
+        break;
+      }
+      disks.mounted.put(node, folder);
+      Files.createSymbolicLink(data.resolve(node), folder);
     }
-    return mounted;
+    return disks;
   }
 
-  /** Why any of them is not mounted; empty if all are. */
-  public static String problem(List<Tmpfs> disks) {
-    return disks.stream()
-        .map(Tmpfs::reason)
-        .filter(reason -> !reason.isEmpty())
-        .findFirst()
-        .orElse("");
-  }
-
-  boolean isMounted() {
-    return reason.isEmpty();
-  }
-
-  /** Why it is not mounted. */
-  String reason() {
-    return reason;
-  }
-
-  Path folder() {
-    return folder;
+  /** Why they are not all mounted; empty if they are. */
+  public String problem() {
+    return problem;
   }
 
   /**
-   * Writes a file that leaves at most this much free space; with 0, other writers may still get
-   * some.
+   * Writes a file that leaves a broker at most this much free space; with 0, it may still get some.
    */
-  public void fillUpTo(long leftBytes) {
-    try (var file = new RandomAccessFile(filler().toFile(), "rw")) {
-      file.seek(file.length());
+  public void fillUpTo(Node broker, long leftBytes) {
+    Path folder = mounted.get(broker.id());
+    try (var file = new FileOutputStream(folder.resolve(FILLER).toFile(), true)) {
       var block = new byte[BLOCK_BYTES];
       while (folder.toFile().getUsableSpace() > leftBytes) {
         file.write(block);
@@ -84,34 +66,19 @@ public final class Tmpfs implements AutoCloseable {
     }
   }
 
-  /** Deletes that file. */
+  /** Deletes those files. */
   public void free() {
-    try {
-      Files.delete(filler());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    mounted.values().forEach(folder -> ClusterFolder.deleteTree(folder.resolve(FILLER)));
   }
 
   @Override
   public void close() {
-    if (isMounted()) {
+    for (Path folder : mounted.values()) {
       // A lazy unmount, because a process of a failed test may still be running.
-      String problem = SystemCommand.run("umount", "-l", "" + folder);
-      if (!problem.isEmpty()) {
-        throw new IllegalStateException(problem);
-      }
+      SystemCommand.output(List.of("umount", "-l", "" + folder));
+      ClusterFolder.deleteTree(folder);
+      // This succeeds for the last disk, unless a failed run has left its cluster there.
+      folder.getParent().toFile().delete();
     }
-    try {
-      Files.deleteIfExists(folder);
-      Files.deleteIfExists(folder.getParent());
-    } catch (IOException e) {
-      // A failed test left its cluster next to it.
-      System.err.println("still mounted: " + e.getMessage());
-    }
-  }
-
-  private Path filler() {
-    return folder.resolve("filler");
   }
 }

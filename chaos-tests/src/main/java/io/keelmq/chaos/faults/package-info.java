@@ -1,4 +1,5 @@
 /**
- * Faults for a running cluster: kills, pauses, damaged files and disks; and access to its replicas.
+ * Faults for a running cluster: kills, pauses, cut links, power cuts, damaged files and full disks;
+ * and access to its replicas.
  */
 package io.keelmq.chaos.faults;

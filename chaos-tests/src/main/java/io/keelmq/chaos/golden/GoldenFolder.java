@@ -2,18 +2,16 @@ package io.keelmq.chaos.golden;
 
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
-import java.util.zip.ZipFile;
 import java.util.zip.ZipOutputStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -25,55 +23,42 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "golden",
-    description = "create ARCHIVE MANIFEST with this version; verify that this version opens one.",
-    subcommands = {GoldenFolder.Create.class, GoldenFolder.Verify.class})
+    description = "create ARCHIVE MANIFEST with this version; verify that this version opens one.")
 public final class GoldenFolder {
 
   /** The first line of the manifest, before the content: when the folder was closed. */
   static final String CLOSED_AT = "closed at ";
 
   @Command(name = "create")
-  static final class Create implements Callable<Integer> {
-    @Parameters(index = "0")
-    Path archive;
-
-    @Parameters(index = "1")
-    Path manifest;
-
-    @Override
-    public Integer call() throws Exception {
-      Path folder = Files.createTempDirectory("golden-");
-      var lines = new ArrayList<String>();
-      try (var replica =
-          GoldenReplica.open(folder, InstantSource.system(), UnaryOperator.identity())) {
-        new GoldenContent(replica).write();
-        lines.add(CLOSED_AT + replica.replica().state().applied().timeMillis());
-        lines.addAll(GoldenManifest.of(replica.replica()));
-        replica.requireSound();
-      }
-      pack(folder, archive);
-      Files.write(manifest, lines);
-      System.out.println(archive + " has " + Files.size(archive) + " bytes");
-      return 0;
+  int create(
+      @Parameters(paramLabel = "ARCHIVE") Path archive,
+      @Parameters(paramLabel = "MANIFEST") Path manifest)
+      throws Exception {
+    Path folder = Files.createTempDirectory("golden-");
+    var lines = new ArrayList<String>();
+    try (var replica =
+        GoldenReplica.open(folder, InstantSource.system(), UnaryOperator.identity())) {
+      new GoldenContent(replica).write();
+      lines.add(CLOSED_AT + replica.replica().state().applied().timeMillis());
+      lines.addAll(GoldenManifest.of(replica.replica()));
+      replica.requireSound();
     }
+    pack(folder, archive);
+    Files.write(manifest, lines);
+    System.out.println(archive + " has " + Files.size(archive) + " bytes");
+    return 0;
   }
 
   @Command(name = "verify")
-  static final class Verify implements Callable<Integer> {
-    @Parameters(index = "0")
-    Path archive;
-
-    @Parameters(index = "1")
-    Path manifest;
-
-    @Override
-    public Integer call() throws Exception {
-      Path folder = Files.createTempDirectory("golden-");
-      List<String> flaws = GoldenCheck.verify(archive, Files.readAllLines(manifest), folder);
-      flaws.forEach(System.out::println);
-      System.out.println(flaws.isEmpty() ? "unchanged" : "changed");
-      return flaws.isEmpty() ? 0 : 1;
-    }
+  int verify(
+      @Parameters(paramLabel = "ARCHIVE") Path archive,
+      @Parameters(paramLabel = "MANIFEST") Path manifest)
+      throws Exception {
+    Path folder = Files.createTempDirectory("golden-");
+    List<String> flaws = GoldenCheck.verify(archive, Files.readAllLines(manifest), folder);
+    flaws.forEach(System.out::println);
+    System.out.println(flaws.isEmpty() ? "unchanged" : "changed");
+    return flaws.isEmpty() ? 0 : 1;
   }
 
   private static void pack(Path folder, Path archive) throws IOException {
@@ -99,21 +84,13 @@ public final class GoldenFolder {
   }
 
   static void unpack(Path archive, Path folder) throws IOException {
-    try (var zip = new ZipFile(archive.toFile())) {
-      zip.stream().forEach(entry -> unpack(zip, entry, folder));
-    }
-  }
-
-  private static void unpack(ZipFile zip, ZipEntry entry, Path folder) {
-    Path target = folder.resolve(entry.getName()).normalize();
-    if (!target.startsWith(folder)) {
-      throw new IllegalArgumentException(entry.getName() + " points outside the archive");
-    }
-    try (var in = zip.getInputStream(entry)) {
-      Files.createDirectories(target.getParent());
-      Files.copy(in, target);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    try (var zip = FileSystems.newFileSystem(archive);
+        Stream<Path> entries = Files.walk(zip.getPath("/"))) {
+      for (Path entry : entries.filter(Files::isRegularFile).toList()) {
+        Path target = folder.resolve(entry.getRoot().relativize(entry).toString());
+        Files.createDirectories(target.getParent());
+        Files.copy(entry, target);
+      }
     }
   }
 }

@@ -7,7 +7,6 @@ import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +18,7 @@ import java.util.Set;
  * interrupted step, in the state after it, or between the two; and it must accept and keep the next
  * entry.
  */
-public final class LogCrashes implements CrashScenario {
+public final class LogCrashes extends CrashScenario {
 
   /**
    * Failpoints that are reached only on the log of an earlier child that ended at another
@@ -33,9 +32,8 @@ public final class LogCrashes implements CrashScenario {
           entry(Failpoint.RECOVERY_FORCED, Failpoint.APPEND_WRITTEN),
           entry(Failpoint.RECOVERY_GIVEN_UP_GONE, Failpoint.ADOPT_FILES_IN));
 
-  @Override
-  public String name() {
-    return "log";
+  public LogCrashes() {
+    super("log", LogScript.class);
   }
 
   @Override
@@ -47,37 +45,20 @@ public final class LogCrashes implements CrashScenario {
   }
 
   @Override
-  public Outcome kill(Failpoint failpoint, long hit, Path folder) throws IOException {
-    long began = System.nanoTime();
-    LogScript.makeSnapshot(folder);
-    var problems = new ArrayList<String>();
-    Failpoint before = AFTER.get(failpoint);
-    if (before != null) {
-      DyingChild earlier = run(folder, before, 1);
-      if (!earlier.diedAt(before, 1)) {
-        problems.add("not left by " + before + ": " + earlier.lastLines());
-      }
-    }
-    DyingChild child =
-        before == null ? run(folder, failpoint, hit) : run(folder, failpoint, hit, "open");
-    boolean died = child.diedAt(failpoint, hit);
-    if (!died && !child.finished()) {
-      problems.add(child.lastLines());
-    }
-    judge(folder, problems);
-    return new Outcome(
-        name(), failpoint, hit, died, problems, (System.nanoTime() - began) / 1_000_000);
-  }
-
-  private static DyingChild run(Path folder, Failpoint failpoint, long hit, String... more)
+  boolean killAndCheck(Failpoint failpoint, long hit, Path folder, List<String> problems)
       throws IOException {
-    var arguments = new ArrayList<String>(List.of(folder.toString()));
-    arguments.addAll(List.of(more));
-    return DyingChild.run(
-        LogScript.class,
-        failpoint + ":" + hit,
-        folder.resolve("output"),
-        arguments.toArray(String[]::new));
+    LogScript.makeSnapshot(folder);
+
+    Failpoint before = AFTER.get(failpoint);
+    if (before != null && !diesAt(before, 1, folder, problems)) {
+      problems.add("the earlier child did not end at " + before);
+    }
+    boolean died =
+        before == null
+            ? diesAt(failpoint, hit, folder, problems)
+            : diesAt(failpoint, hit, folder, problems, "open");
+    judge(folder, problems);
+    return died;
   }
 
   /** Opens the log three times and checks it. */

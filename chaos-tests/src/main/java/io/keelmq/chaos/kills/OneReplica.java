@@ -1,23 +1,19 @@
 package io.keelmq.chaos.kills;
 
-import io.keelmq.broker.Proposal;
-import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.ReplicaControl.Refused;
-import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.RaftReplicaOptions;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.HostPort;
-import io.keelmq.local.Waiting;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.server.Scheduler;
-import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.ProducerSequence;
 import io.keelmq.v1.log.PutTopic;
 import io.keelmq.v1.log.RaiseFeatureLevel;
@@ -31,15 +27,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /** The only replica of a group, with the smallest possible segments. For one thread. */
-final class OneReplica implements AutoCloseable {
+final class OneReplica extends LoneReplica {
 
-  static final Duration DEADLINE = Duration.ofMinutes(3);
   private static final Duration REST = Duration.ofMillis(100);
   private static final int INCARNATION = 1_000_000_001;
   private static final String NODE = "n1";
@@ -52,16 +43,11 @@ final class OneReplica implements AutoCloseable {
   private static final int PASSING_BYTES = 3_000;
   private static final long PASSING_KEPT = 2L * PASSING_BYTES;
 
-  private final RaftReplica replica;
   private final Plan plan;
 
-  private OneReplica(RaftReplica replica, Plan plan) {
-    this.replica = replica;
-    this.plan = plan;
-  }
-
-  static OneReplica open(Path folder, int port) throws IOException, UnusableFolderException {
-    return new OneReplica(RaftReplica.open(options(folder, port)), plan(port, INCARNATION));
+  OneReplica(Path folder, int port) throws IOException, UnusableFolderException {
+    super(options(folder, port));
+    this.plan = plan(port, INCARNATION);
   }
 
   static RaftReplicaOptions options(Path folder, int port) {
@@ -91,47 +77,16 @@ final class OneReplica implements AutoCloseable {
         List.of(new Member(NODE, "127.0.0.1:" + port, incarnation, "127.0.0.1:1")));
   }
 
-  RaftReplica replica() {
-    return replica;
-  }
-
   /** Initializes the group, or continues an interrupted initialization. */
-  void begin() throws Refused, IOException {
-    replica.prepare(plan);
-    replica.start(plan.clusterId());
+  void begin() throws Refused {
+    initialize(plan);
     lead();
-    apply(
-        Commands.of(
-            PutTopic.newBuilder()
-                .setTopic(TOPIC)
-                .setTypeValue(TopicType.NORMAL.code())
-                .setQueues(1)),
-        List.of());
-  }
-
-  void lead() throws IOException {
-    if (!Waiting.until(DEADLINE, () -> replica.leadership().isLeader())) {
-      throw new IOException("the replica is not the leader: " + replica.status());
-    }
+    createTopic(TOPIC, 0);
   }
 
   /** Returns when the message is acknowledged; a duplicate is detected by its number. */
-  void send(int number) throws IOException {
-    byte[] record = record(number);
-    apply(
-        Commands.of(
-            SendMessages.newBuilder()
-                .setProducer(
-                    ProducerSequence.newBuilder()
-                        .setProducerId("p1")
-                        .setEpoch(1)
-                        .setSequence(number))
-                .addRuns(
-                    RunHeader.newBuilder()
-                        .setTopic(TOPIC)
-                        .setCount(1)
-                        .setRecordBytes(record.length))),
-        List.of(ByteBuffer.wrap(record)));
+  void send(int number) {
+    send("p1", number, TOPIC, record(number));
   }
 
   private static byte[] record(int number) {
@@ -139,82 +94,40 @@ final class OneReplica implements AutoCloseable {
   }
 
   /** Creates the topic whose messages expire; raises the group's level for it first. */
-  void beginPassing() throws IOException {
-    apply(
-        Commands.of(
-            RaiseFeatureLevel.newBuilder()
-                .setLevel(Feature.RELOCATED_BODIES.level())
-                .setSoftwareVersion("failpoints")),
-        List.of());
-    apply(
-        Commands.of(
-            PutTopic.newBuilder()
-                .setTopic(PASSING)
-                .setTypeValue(TopicType.NORMAL.code())
-                .setQueues(1)
-                .setRetentionBytes(PASSING_KEPT)),
-        List.of());
+  void beginPassing() {
+    var raise = RaiseFeatureLevel.newBuilder().setLevel(Feature.RELOCATED_BODIES.level());
+    apply(Reply.class, Commands.of(raise.setSoftwareVersion("failpoints")));
+    createTopic(PASSING, PASSING_KEPT);
   }
 
   /** Sends a message that soon expires; numbered like those of {@link #send}. */
-  void sendPassing(int number) throws IOException {
-    apply(
-        Commands.of(
-            SendMessages.newBuilder()
-                .setProducer(
-                    ProducerSequence.newBuilder()
-                        .setProducerId("p2")
-                        .setEpoch(1)
-                        .setSequence(number))
-                .addRuns(
-                    RunHeader.newBuilder()
-                        .setTopic(PASSING)
-                        .setCount(1)
-                        .setRecordBytes(PASSING_BYTES))),
-        List.of(ByteBuffer.allocate(PASSING_BYTES)));
+  void sendPassing(int number) {
+    send("p2", number, PASSING, new byte[PASSING_BYTES]);
   }
 
-  private static LogCommand send(String producer, int sequence, String topic, int bytes) {
+  private void send(String producer, int sequence, String topic, byte[] record) {
     var batch =
         ProducerSequence.newBuilder().setProducerId(producer).setEpoch(1).setSequence(sequence);
-    var run = RunHeader.newBuilder().setTopic(topic).setCount(1).setRecordBytes(bytes);
-    return Commands.of(SendMessages.newBuilder().setProducer(batch).addRuns(run));
+    var run = RunHeader.newBuilder().setTopic(topic).setCount(1).setRecordBytes(record.length);
+    var send = SendMessages.newBuilder().setProducer(batch).addRuns(run);
+    apply(Reply.class, Commands.of(send), ByteBuffer.wrap(record));
   }
 
-  private void apply(LogCommand command, List<ByteBuffer> records) throws IOException {
-    var done = new CompletableFuture<ProposalOutcome>();
-    replica.propose(new Proposal(Optional.empty(), command, records, done::complete));
-    ProposalOutcome outcome = await(done);
-    if (!(outcome instanceof ProposalOutcome.Applied)) {
-      throw new IOException("not applied: " + outcome);
-    }
-  }
-
-  void snapshot() throws IOException {
-    await(replica.snapshotNow());
-  }
-
-  private static <T> T await(CompletableFuture<T> future) throws IOException {
-    try {
-      return future.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      throw new IOException(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException(e);
-    }
+  private void createTopic(String name, long retentionBytes) {
+    var topic = PutTopic.newBuilder().setTopic(name).setTypeValue(TopicType.NORMAL.code());
+    apply(Reply.class, Commands.of(topic.setQueues(1).setRetentionBytes(retentionBytes)));
   }
 
   /** Errors in the stored messages: all acknowledged ones must exist, and at most one more. */
   List<String> problems(int acked) {
     var problems = new ArrayList<String>();
-    var topic = replica.state().topic(TOPIC);
+    var topic = replica().state().topic(TOPIC);
     if (topic.isEmpty()) {
       return acked == 0
           ? List.of()
           : List.of("the topic is missing, but " + acked + " messages were acknowledged");
     }
-    long end = replica.state().bounds(topic.get().id(), 0).endOffset();
+    long end = replica().state().bounds(topic.get().id(), 0).endOffset();
     if (end != acked && end != acked + 1) {
       problems.add("%d messages are stored, %d were acknowledged".formatted(end, acked));
     }
@@ -230,11 +143,11 @@ final class OneReplica implements AutoCloseable {
   private Optional<ByteBuffer> body(long topicId, long offset) {
     Optional<StoredRun> lastRun = Optional.empty();
     while (true) {
-      Optional<StoredRun> run = replica.state().runs(topicId, 0, offset, 1).stream().findFirst();
+      Optional<StoredRun> run = replica().state().runs(topicId, 0, offset, 1).stream().findFirst();
       Optional<ByteBuffer> found =
           run.flatMap(
               at ->
-                  replica
+                  replica()
                       .log()
                       .entry(at.logIndex())
                       .map(entry -> entry.slice(at.position(), at.bytes())));
@@ -244,10 +157,5 @@ final class OneReplica implements AutoCloseable {
       // The run was relocated in the meantime.
       lastRun = run;
     }
-  }
-
-  @Override
-  public void close() {
-    replica.close();
   }
 }

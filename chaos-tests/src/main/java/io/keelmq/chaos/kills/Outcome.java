@@ -24,16 +24,4 @@ public record Outcome(
   public boolean holds() {
     return died && problems.isEmpty();
   }
-
-  @Override
-  public String toString() {
-    return "%s %s:%d %s, %s, %d ms"
-        .formatted(
-            scenario,
-            failpoint,
-            hit,
-            died ? "hit" : "NOT HIT",
-            problems.isEmpty() ? "reopened ok" : "reopened with " + problems,
-            millis);
-  }
 }

@@ -2,26 +2,23 @@ package io.keelmq.chaos.kills;
 
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
+import io.keelmq.chaos.faults.DiskScan;
 import io.keelmq.chaos.kills.ReplicaScript.Part;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Kills the only replica of a group. It must restart as a voter with all acknowledged messages. If
  * it was being quarantined, the quarantined files must be such a replica, and the folder must be
  * able to join with another incarnation.
  */
-public final class ReplicaCrashes implements CrashScenario {
+public final class ReplicaCrashes extends CrashScenario {
 
   private static final Set<Failpoint> SETTING_ASIDE =
       EnumSet.range(Failpoint.ASIDE_FOLDER_MADE, Failpoint.ASIDE_MOVED);
@@ -37,9 +34,8 @@ public final class ReplicaCrashes implements CrashScenario {
   private static final Set<Failpoint> JOINING =
       EnumSet.of(Failpoint.INCARNATION_GIVEN, Failpoint.INCARNATION_TAKEN);
 
-  @Override
-  public String name() {
-    return "replica";
+  public ReplicaCrashes() {
+    super("replica", ReplicaScript.class);
   }
 
   @Override
@@ -50,37 +46,25 @@ public final class ReplicaCrashes implements CrashScenario {
   }
 
   @Override
-  public Outcome kill(Failpoint failpoint, long hit, Path folder) throws IOException {
-    long began = System.nanoTime();
+  boolean killAndCheck(Failpoint failpoint, long hit, Path folder, List<String> problems)
+      throws IOException {
     int port = new PortPlan.Free(Seed.fresh().random()).place(1, 0).get(0).raftPort();
-    var problems = new ArrayList<String>();
+
     Part part = part(failpoint);
     if (part == Part.SET_ASIDE) {
       try {
         ReplicaScript.serve(folder, port);
-      } catch (IOException | UnusableFolderException | Refused e) {
+      } catch (IOException | UnusableFolderException | Refused | IllegalStateException e) {
         problems.add("the replica did not serve: " + e);
       }
     }
-    DyingChild child =
-        DyingChild.run(
-            ReplicaScript.class,
-            failpoint + ":" + hit,
-            folder.resolve("output"),
-            folder.toString(),
-            Integer.toString(port),
-            part.name());
-    boolean died = child.diedAt(failpoint, hit);
-    if (!died && !child.finished()) {
-      problems.add(child.lastLines());
-    }
+    boolean died = diesAt(failpoint, hit, folder, problems, Integer.toString(port), part.name());
     try {
       judge(part, folder, port, problems);
     } catch (IOException | UnusableFolderException | Refused | RuntimeException e) {
       problems.add(e.toString());
     }
-    return new Outcome(
-        name(), failpoint, hit, died, problems, (System.nanoTime() - began) / 1_000_000);
+    return died;
   }
 
   private static Part part(Failpoint failpoint) {
@@ -110,7 +94,7 @@ public final class ReplicaCrashes implements CrashScenario {
   private static void serves(Path data, int port, int acked, List<String> problems)
       throws IOException, UnusableFolderException, Refused {
     int next = acked + 1;
-    try (var one = OneReplica.open(data, port)) {
+    try (var one = new OneReplica(data, port)) {
       one.begin();
       problems.addAll(one.problems(acked));
       // The interrupted message may already be stored; its number identifies it.
@@ -118,7 +102,7 @@ public final class ReplicaCrashes implements CrashScenario {
       one.send(next + 1);
       one.snapshot();
     }
-    try (var one = OneReplica.open(data, port)) {
+    try (var one = new OneReplica(data, port)) {
       one.lead();
       one.problems(next + 1).forEach(how -> problems.add("at the second start: " + how));
     }
@@ -127,7 +111,7 @@ public final class ReplicaCrashes implements CrashScenario {
   /** Checks that it joins with the assigned incarnation, and without a vote. */
   private static void joins(Path data, int port, List<String> problems)
       throws IOException, UnusableFolderException, Refused {
-    try (var one = OneReplica.open(data, port)) {
+    try (var one = new OneReplica(data, port)) {
       ReplicaScript.join(one, port);
       String peer = one.replica().status().peerId();
       if (!peer.endsWith(":" + ReplicaScript.GIVEN)) {
@@ -144,7 +128,7 @@ public final class ReplicaCrashes implements CrashScenario {
     Path data = ReplicaScript.data(folder);
     int acked = ReplicaScript.acked(folder);
     boolean emptied;
-    try (var one = OneReplica.open(data, port)) {
+    try (var one = new OneReplica(data, port)) {
       emptied =
           one.replica().membership().arrival().filter(all -> all.incarnation() == 0).isPresent();
       if (!emptied) {
@@ -156,16 +140,11 @@ public final class ReplicaCrashes implements CrashScenario {
     if (!emptied) {
       ReplicaScript.quarantine(data, port);
     }
-    Path remains = newestRemains(data);
+    Path remains =
+        DiskScan.quarantined(data).stream()
+            .max(Path::compareTo)
+            .orElseThrow(() -> new IOException("no data is quarantined in " + data));
     joins(data, port, problems);
     serves(remains, port, acked, problems);
-  }
-
-  private static Path newestRemains(Path data) throws IOException {
-    try (Stream<Path> all = Files.list(data)) {
-      return all.filter(each -> each.getFileName().toString().startsWith("set-aside-"))
-          .max(Comparator.comparing(Path::toString))
-          .orElseThrow(() -> new IOException("no data is quarantined in " + data));
-    }
   }
 }

@@ -66,7 +66,7 @@ final class ReplicaScript {
       case FREE_SPACE -> freeSpace(folder, port);
       case SET_ASIDE -> quarantine(data(folder), port);
       case JOIN -> {
-        try (var one = OneReplica.open(data(folder), port)) {
+        try (var one = new OneReplica(data(folder), port)) {
           join(one, port);
         }
       }
@@ -74,7 +74,7 @@ final class ReplicaScript {
   }
 
   static void serve(Path folder, int port) throws IOException, UnusableFolderException, Refused {
-    try (var one = OneReplica.open(data(folder), port)) {
+    try (var one = new OneReplica(data(folder), port)) {
       one.begin();
       for (int number = 1; number <= MESSAGES; number++) {
         send(one, folder, number);
@@ -93,7 +93,7 @@ final class ReplicaScript {
 
   private static void freeSpace(Path folder, int port)
       throws IOException, UnusableFolderException, Refused {
-    try (var one = OneReplica.open(data(folder), port)) {
+    try (var one = new OneReplica(data(folder), port)) {
       one.begin();
       one.beginPassing();
       int passing = 0;
@@ -107,7 +107,7 @@ final class ReplicaScript {
       send(one, folder, KEPT + 1);
       one.snapshot();
       // The replica checks about once a second what it can free.
-      Waiting.until(OneReplica.DEADLINE, () -> false);
+      Waiting.pause(OneReplica.DEADLINE);
     }
   }
 

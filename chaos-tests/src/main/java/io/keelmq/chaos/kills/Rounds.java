@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -29,16 +28,8 @@ public record Rounds(Path parent, int atATime) {
     Files.createDirectories(parent);
     ExecutorService threads = Executors.newFixedThreadPool(atATime);
     try {
-      var running = new ArrayList<Future<Outcome>>();
-      for (Kill kill : kills) {
-        Callable<Outcome> task =
-            () -> {
-              Outcome outcome = run(kill);
-              progress.accept(outcome);
-              return outcome;
-            };
-        running.add(threads.submit(task));
-      }
+      List<Future<Outcome>> running =
+          kills.stream().map(kill -> threads.submit(() -> run(kill, progress))).toList();
       var outcomes = new ArrayList<Outcome>();
       for (Future<Outcome> each : running) {
         outcomes.add(each.get());
@@ -54,12 +45,13 @@ public record Rounds(Path parent, int atATime) {
     }
   }
 
-  private Outcome run(Kill kill) throws IOException {
+  private Outcome run(Kill kill, Consumer<Outcome> progress) throws IOException {
     Path folder = Files.createTempDirectory(parent, kill.failpoint() + "-" + kill.hit() + "-");
     Outcome outcome = kill.scenario().kill(kill.failpoint(), kill.hit(), folder);
     if (outcome.problems().isEmpty()) {
       ClusterFolder.deleteTree(folder);
     }
+    progress.accept(outcome);
     return outcome;
   }
 }

@@ -5,7 +5,6 @@ import io.keelmq.failpoint.Failpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -16,11 +15,10 @@ import java.util.Set;
  * the same in all tables, and not older than the last flush. During a replacement they may be the
  * old rows, the new ones or none, so that repeating the replacement gives the new ones.
  */
-public final class StoreCrashes implements CrashScenario {
+public final class StoreCrashes extends CrashScenario {
 
-  @Override
-  public String name() {
-    return "rows";
+  public StoreCrashes() {
+    super("rows", StoreScript.class);
   }
 
   @Override
@@ -29,19 +27,11 @@ public final class StoreCrashes implements CrashScenario {
   }
 
   @Override
-  public Outcome kill(Failpoint failpoint, long hit, Path folder) throws IOException {
-    long began = System.nanoTime();
-    var problems = new ArrayList<String>();
-    DyingChild child =
-        DyingChild.run(
-            StoreScript.class, failpoint + ":" + hit, folder.resolve("output"), folder.toString());
-    boolean died = child.diedAt(failpoint, hit);
-    if (!died && !child.finished()) {
-      problems.add(child.lastLines());
-    }
+  boolean killAndCheck(Failpoint failpoint, long hit, Path folder, List<String> problems)
+      throws IOException {
+    boolean died = diesAt(failpoint, hit, folder, problems);
     judge(folder, problems);
-    return new Outcome(
-        name(), failpoint, hit, died, problems, (System.nanoTime() - began) / 1_000_000);
+    return died;
   }
 
   static void judge(Path folder, List<String> problems) throws IOException {

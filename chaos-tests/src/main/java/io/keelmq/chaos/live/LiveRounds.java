@@ -1,15 +1,16 @@
 package io.keelmq.chaos.live;
 
+import io.keelmq.chaos.faults.Fault;
+import io.keelmq.chaos.faults.Faults;
+import io.keelmq.chaos.faults.PowerDisks;
 import io.keelmq.chaos.network.Haproxy;
 import io.keelmq.chaos.network.Network;
-import io.keelmq.chaos.power.PowerDisks;
+import io.keelmq.chaos.report.Election;
+import io.keelmq.chaos.report.Episode;
 import io.keelmq.chaos.report.Part;
 import io.keelmq.chaos.report.Progress;
 import io.keelmq.chaos.run.ChaosOptions;
 import io.keelmq.chaos.run.ChaosRun;
-import io.keelmq.chaos.run.Fault;
-import io.keelmq.client.KeelException;
-import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
@@ -17,23 +18,29 @@ import io.keelmq.local.Forwarder;
 import io.keelmq.local.Node;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Sandbox;
+import io.keelmq.local.Waiting;
+import io.keelmq.sdk.SdkLoad;
 import io.keelmq.sdk.SdkLoad.Client;
+import io.keelmq.sdk.SdkVerdict;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 
 /**
  * The scenario of the faults that share a cluster and one client of each kind. SDKs choose their
- * broker themselves, so each fault hits the three brokers in turn. Owned by one thread.
+ * broker themselves, so each fault hits the three brokers in turn. Roles are those in the first
+ * broker group. Owned by one thread.
  */
 public final class LiveRounds {
 
@@ -41,20 +48,30 @@ public final class LiveRounds {
   private static final List<String> NAME_SERVERS = List.of("ns1", "ns2");
 
   private static final long DISK_BYTES = 8L << 30;
+  private static final Duration WITHIN = Duration.ofSeconds(90);
+  private static final int MAX_JITTER_MILLIS = 300;
+  private static final Duration AFTER_FAULT = Duration.ofSeconds(2);
+
+  /** SDKs ask for their routes every 30 s, and must know a new address before the next one goes. */
+  private static final Duration AFTER_UPDATE = Duration.ofSeconds(35);
 
   private final ChaosOptions options;
-  private final List<Fault> faults;
+  private final List<Fault> kinds;
   private final List<Client> clients;
   private final Progress progress;
+  private final InstantSource clock = InstantSource.system();
+  private Optional<Network> network = Optional.empty();
+  private Programs programs;
+  private Faults faults;
   private int injected;
 
   /**
-   * @param faults without drills; those of the network need a {@link Sandbox}
+   * @param kinds without drills; those of the network need a {@link Sandbox}
    */
   public LiveRounds(
-      ChaosOptions options, List<Fault> faults, List<Client> clients, Progress progress) {
+      ChaosOptions options, List<Fault> kinds, List<Client> clients, Progress progress) {
     this.options = options;
-    this.faults = faults;
+    this.kinds = kinds;
     this.clients = clients;
     this.progress = progress;
   }
@@ -63,16 +80,16 @@ public final class LiveRounds {
   public Part run() throws IOException {
     Path folder = Files.createTempDirectory("keelmq-chaos-");
     progress.status(() -> "starting the cluster");
-    Optional<Network> network = network(folder);
+    network = network(folder);
     Optional<PowerDisks> disks =
-        faults.contains(Fault.POWER)
+        kinds.contains(Fault.POWER)
             ? Optional.of(PowerDisks.create(folder, BROKERS, DISK_BYTES))
             : Optional.empty();
     Optional<Forwarder> balancer =
         options.hasStableAddress() ? Optional.of(Forwarder.open()) : Optional.empty();
     Optional<Haproxy> haproxy = network.filter(any -> options.hasHaproxy()).map(Haproxy::in);
     var cluster =
-        new ClusterOptions(folder, Distribution.find(), ports(network))
+        new ClusterOptions(folder, Distribution.find(), ports())
             .withBrokerSettings(
                 balancer
                     .map(it -> Map.of("remoting.address", it.address()))
@@ -90,8 +107,8 @@ public final class LiveRounds {
         clients.stream()
             .map(client -> network.isPresent() ? client.through(Node.enter(client.name())) : client)
             .toList();
-    String title = String.join(", ", faults.stream().map(Fault::label).toList());
-    var programs = new Programs(options, title, placed, balancer, haproxy, progress);
+    String title = String.join(", ", kinds.stream().map(Fault::label).toList());
+    programs = new Programs(options, title, placed, balancer, haproxy, progress);
     Part part;
     try {
       part =
@@ -99,7 +116,12 @@ public final class LiveRounds {
               stage,
               options.seed(),
               programs,
-              injector -> play(new Testbed(injector, programs, network, disks)));
+              injector -> {
+                faults = injector;
+                network.ifPresent(faults::use);
+                disks.ifPresent(faults::use);
+                injectAll();
+              });
     } finally {
       balancer.ifPresent(Forwarder::close);
       haproxy.ifPresent(Haproxy::close);
@@ -124,7 +146,7 @@ public final class LiveRounds {
     return Optional.of(Network.create(folder, hosts));
   }
 
-  private PortPlan ports(Optional<Network> network) {
+  private PortPlan ports() {
     if (network.isEmpty()) {
       return new PortPlan.Free(options.seed().random());
     }
@@ -135,34 +157,21 @@ public final class LiveRounds {
                 : network.get().address(node));
   }
 
-  private void play(Testbed bed) {
-    try {
-      injectAll(bed);
-    } catch (IllegalStateException | UncheckedIOException | ClusterFailure | KeelException e) {
-      // A cluster that does not recover is a finding. The history until then is checked too.
-      bed.faults().problem(e.getMessage());
-      progress.line(e.getMessage());
-      bed.network().ifPresent(Network::heal);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private void injectAll(Testbed bed) throws IOException {
+  private void injectAll() {
     Random random = options.seed().random(1);
     int rounds = options.rounds(BROKERS.size());
     if (options.time().isEmpty()) {
       // A fault drives the clients away from its broker. All its rounds in a row reach every
       // client.
-      for (Fault fault : faults) {
+      for (Fault fault : kinds) {
         for (int round = 0; round < rounds; round++) {
-          inject(bed, fault, round, random);
+          round(fault, round, random);
         }
       }
       return;
     }
     BooleanSupplier hasTime = options.hasTime();
-    var order = new ArrayList<>(faults);
+    var order = new ArrayList<>(kinds);
     for (long done = 0;
         done == 0 || (done / order.size() < rounds && hasTime.getAsBoolean());
         done++) {
@@ -170,20 +179,115 @@ public final class LiveRounds {
       if (next == 0) {
         Collections.shuffle(order, random);
       }
-      inject(bed, order.get(next), injected, random);
+      round(order.get(next), injected, random);
     }
   }
 
-  private void inject(Testbed bed, Fault fault, int turn, Random random) throws IOException {
-    Node victim = bed.faults().cluster().node(BROKERS.get(turn % BROKERS.size()));
-    Programs programs = bed.programs();
+  /** One fault at one broker, from its preparation until the cluster and all clients work again. */
+  private void round(Fault fault, int turn, Random random) {
+    Node victim = faults.cluster().node(BROKERS.get(turn % BROKERS.size()));
     int number = ++injected;
+    SdkLoad load = programs.load();
     progress.status(
         () ->
             "fault %d, %s: %d sent, %d failed"
-                .formatted(number, fault.label(), programs.oks(), programs.fails()));
+                .formatted(number, fault.label(), programs.oks(), load.sum(SdkVerdict::failed)));
+    if (fault.hitsLeader()) {
+      makeLeader(victim);
+    } else if (fault.hitsFollower() && leader().leader().equals(victim.id())) {
+      makeLeader(faults.drawOne(faults.cluster().followers()));
+    }
+    List<Client> newcomers = fault == Fault.NO_NAME_SERVERS ? programs.clients() : List.of();
+    newcomers.forEach(client -> load.createTopics("new" + number + client.name(), client));
+    Waiting.pause(options.settleTime());
+    Election before = leader();
+    boolean hitsOne = fault.hitsLeader() || fault.hitsFollower() || fault == Fault.ROLLING_UPDATE;
+    Map<String, Integer> connections = connections(hitsOne ? List.of(victim.id()) : BROKERS);
+    // Otherwise each fault would begin at the same point between two heartbeats.
+    Waiting.pause(Duration.ofMillis(random.nextInt(MAX_JITTER_MILLIS)));
+
+    Faults.Hit hit = faults.inject(fault, victim, programs.topics());
+    OptionalLong electionMillis = OptionalLong.empty();
+    if (fault.hitsLeader()) {
+      require(
+          programs.watch().await(WITHIN, () -> leader().term() > before.term()),
+          fault,
+          "no leader was elected");
+      electionMillis = OptionalLong.of(leader().atMillis() - hit.beganMillis());
+    }
+    if (!fault.isPlannedStop()) {
+      Waiting.pause(options.faultLasts().minusMillis(clock.millis() - hit.beganMillis()));
+    }
+    newcomers.forEach(client -> load.visit("new" + number + client.name(), client, WITHIN));
+
+    faults.heal(List.of(victim));
+    long healedMillis = clock.millis();
+    require(programs.watch().awaitAllFollow(WITHIN), fault, "not all replicas follow");
+    long followMillis = clock.millis() - healedMillis;
+    awaitClients(fault, hit.beganMillis(), healedMillis);
     programs.add(
-        new Injection(bed, random, fault, victim, number)
-            .run(options.settleTime(), options.faultLasts()));
+        new Episode(
+            fault,
+            hitsOne ? victim.id() : "all",
+            hit.beganMillis(),
+            hit.killedMillis(),
+            healedMillis,
+            clock.millis(),
+            electionMillis,
+            leader().term() - before.term(),
+            followMillis,
+            connections));
+  }
+
+  private void makeLeader(Node node) {
+    faults.await(
+        "all replicas follow " + node.id(),
+        WITHIN,
+        () -> {
+          faults.makeLeader(node);
+          return programs.watch().awaitAllFollow(WITHIN) && leader().leader().equals(node.id());
+        });
+  }
+
+  private void awaitClients(Fault fault, long beganMillis, long healedMillis) {
+    if (clients.isEmpty()) {
+      return;
+    }
+    boolean changesRoutes = fault.isSilent() && !options.hasHaproxy();
+    if (changesRoutes) {
+      // The routes leave the broker out for as long again, and clients need it for the next fault.
+      Waiting.pause(Duration.ofMillis(healedMillis - beganMillis));
+    }
+    Waiting.pause(fault == Fault.ROLLING_UPDATE || changesRoutes ? AFTER_UPDATE : AFTER_FAULT);
+    SdkLoad load = programs.load();
+    for (String client : programs.names()) {
+      Waiting.until(
+          WITHIN, () -> load.verdict(client).worksSince(healedMillis) || !load.isAlive(client));
+      require(load.isAlive(client), fault, "the program of " + client + " has ended");
+      require(
+          load.verdict(client).worksSince(healedMillis),
+          fault,
+          client + " does not send and receive");
+    }
+  }
+
+  /** How many connections each client has to these brokers; empty without a network. */
+  private Map<String, Integer> connections(List<String> brokers) {
+    var counts = new LinkedHashMap<String, Integer>();
+    for (String client : programs.names()) {
+      network.ifPresent(it -> counts.put(client, it.connections(client, brokers).size()));
+    }
+    return counts;
+  }
+
+  private Election leader() {
+    return programs.watch().latest(Faults.FIRST_GROUP).orElseThrow();
+  }
+
+  private void require(boolean holds, Fault fault, String otherwise) {
+    if (!holds) {
+      throw new IllegalStateException(
+          "fault %d, %s: %s".formatted(injected, fault.label(), otherwise));
+    }
   }
 }

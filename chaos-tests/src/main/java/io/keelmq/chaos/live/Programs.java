@@ -17,9 +17,9 @@ import io.keelmq.local.Forwarder;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.NodeStatus;
 import io.keelmq.local.Waiting;
-import io.keelmq.sdk.SdkHistory;
 import io.keelmq.sdk.SdkLoad;
 import io.keelmq.sdk.SdkLoad.Client;
+import io.keelmq.sdk.SdkVerdict;
 import io.keelmq.sdk.Toolchain;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -64,8 +64,6 @@ final class Programs implements Clients<Part> {
   private final Optional<Haproxy> haproxy;
   private final Progress progress;
   private final List<Episode> episodes = new ArrayList<>();
-  private final List<SdkHistory> histories = new ArrayList<>();
-  private KeelClient operator;
   private ReplicaWatch watch;
   private SdkLoad load;
   private long beganMillis;
@@ -87,15 +85,13 @@ final class Programs implements Clients<Part> {
 
   @Override
   public void start(LocalCluster cluster, KeelClient client) throws IOException {
-    if (haproxy.isPresent()) {
-      haproxy.get().start(cluster);
-    }
-    operator = client;
+    haproxy.ifPresent(it -> it.start(cluster));
+
     watch = new ReplicaWatch(clock, cluster.brokers(), options.groups());
     load =
         new SdkLoad(
             cluster,
-            operator,
+            client,
             options.requestTimeout(),
             options.slowdown(),
             cluster.dir().resolve("logs"));
@@ -105,13 +101,13 @@ final class Programs implements Clients<Part> {
                 cluster.brokers(),
                 broker -> cluster.status(broker).state() == NodeStatus.State.READY));
     watch.start();
-    if (!watch.await(START_WITHIN, watch.allFollow())) {
+    if (!watch.awaitAllFollow(START_WITHIN)) {
       throw new ClusterFailure("the replicas do not follow a leader after their start");
     }
     progress.status(() -> "starting the clients");
     for (Client kind : clients) {
       load.start(kind);
-      histories.add(load.history(kind.name()));
+
       // Programs that start together on a small machine exceed the timeouts of their first calls.
       load.awaitSends();
     }
@@ -120,19 +116,7 @@ final class Programs implements Clients<Part> {
 
   @Override
   public long oks() {
-    return histories.stream().mapToLong(SdkHistory::sent).sum();
-  }
-
-  long fails() {
-    return histories.stream().mapToLong(SdkHistory::failed).sum();
-  }
-
-  boolean hasHaproxy() {
-    return haproxy.isPresent();
-  }
-
-  KeelClient operator() {
-    return operator;
+    return load.sum(SdkVerdict::sent);
   }
 
   ReplicaWatch watch() {
@@ -149,6 +133,14 @@ final class Programs implements Clients<Part> {
 
   List<String> names() {
     return clients.stream().map(Client::name).toList();
+  }
+
+  /** The topics of the clients, without those of newcomers. */
+  List<String> topics() {
+    return load.topics().stream()
+        .filter(
+            topic -> names().stream().anyMatch(it -> topic.startsWith(SdkLoad.prefix(it) + "-")))
+        .toList();
   }
 
   void add(Episode episode) {
@@ -209,7 +201,7 @@ final class Programs implements Clients<Part> {
         Duration within = SdkLoad.isRemoting(client) ? REMOTING_SETTLED_WITHIN : SETTLED_WITHIN;
         long endMillis = Math.max(healedMillis + within.toMillis(), dueMillis);
         // The wait for the recovery can take longer than the limit.
-        long late = load.history(client).late(healedMillis, healedMillis + within.toMillis());
+        long late = load.verdict(client).late(healedMillis, healedMillis + within.toMillis());
         if (late > 0) {
           faults.problem(
               "%s: %d messages arrived more than %d s after the last heal"
@@ -244,7 +236,7 @@ final class Programs implements Clients<Part> {
                 episodes.stream()
                     .map(
                         episode ->
-                            hasHaproxy()
+                            haproxy.isPresent()
                                 ? episode.excuseBehindHaproxy(client, kind)
                                 : episode.excuse(client, kind))
                     .flatMap(Optional::stream)

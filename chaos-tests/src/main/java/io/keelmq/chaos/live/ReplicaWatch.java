@@ -1,16 +1,11 @@
 package io.keelmq.chaos.live;
 
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
-import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.chaos.report.Election;
-import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.Daemons;
 import io.keelmq.local.Node;
+import io.keelmq.local.ReplicaConnection;
 import io.keelmq.local.Waiting;
-import io.keelmq.v1.AdminGrpc;
-import io.keelmq.v1.GetReplicaStatusRequest;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaStatus;
 import java.time.Duration;
@@ -28,8 +23,6 @@ import java.util.stream.IntStream;
  * one that does not answer delays no other. Thread-safe.
  */
 final class ReplicaWatch implements AutoCloseable {
-
-  static final String FIRST_GROUP = "g0";
 
   private static final Duration POLL = Duration.ofMillis(25);
 
@@ -65,10 +58,6 @@ final class ReplicaWatch implements AutoCloseable {
     }
   }
 
-  List<String> groups() {
-    return groups;
-  }
-
   /** In the order in which they were seen. */
   List<Election> elections() {
     return elections.values().stream()
@@ -94,26 +83,24 @@ final class ReplicaWatch implements AutoCloseable {
   }
 
   /**
-   * The condition that all replicas are ready, know the latest leader, and have applied what was
-   * committed at the time of this call.
+   * Waits until all replicas are ready, know the latest leader, and have applied what was committed
+   * at the time of this call.
    */
-  BooleanSupplier allFollow() {
+  boolean awaitAllFollow(Duration deadline) {
     long sinceMillis = clock.millis();
     var committed = new ConcurrentHashMap<String, Long>();
     answers.forEach(
         (replica, answer) ->
             committed.merge(replica.group(), answer.status().getCommittedIndex(), Math::max));
-    return () ->
+    List<Replica> all =
         brokers.stream()
-            .allMatch(
-                broker ->
-                    groups.stream()
-                        .allMatch(
-                            group ->
-                                follows(
-                                    new Replica(broker.id(), group),
-                                    sinceMillis,
-                                    committed.getOrDefault(group, 0L))));
+            .flatMap(broker -> groups.stream().map(group -> new Replica(broker.id(), group)))
+            .toList();
+    return await(
+        deadline,
+        () ->
+            all.stream()
+                .allMatch(it -> follows(it, sinceMillis, committed.getOrDefault(it.group(), 0L))));
   }
 
   @Override
@@ -139,31 +126,21 @@ final class ReplicaWatch implements AutoCloseable {
   private void watch(Node broker) {
     while (!closed) {
       // A new channel after each failure, because gRPC pauses ever longer between its connects.
-      ManagedChannel channel =
-          Grpc.newChannelBuilder(broker.client().toString(), InsecureChannelCredentials.create())
-              .directExecutor()
-              .build();
-      try {
+      try (var connection = new ReplicaConnection(broker)) {
         while (!closed) {
-          groups.forEach(group -> ask(channel, new Replica(broker.id(), group)));
+          groups.forEach(group -> ask(connection, new Replica(broker.id(), group)));
           pause();
         }
       } catch (StatusRuntimeException e) {
         pause();
         Waiting.pause(POLL);
-      } finally {
-        channel.shutdownNow();
       }
     }
   }
 
-  private void ask(ManagedChannel channel, Replica replica) {
+  private void ask(ReplicaConnection connection, Replica replica) {
     long askedMillis = clock.millis();
-    ReplicaStatus status =
-        AdminGrpc.newBlockingStub(channel)
-            .withInterceptors(BrokerGroupHeader.naming(replica.group()))
-            .withDeadlineAfter(TIMEOUT)
-            .getReplicaStatus(GetReplicaStatusRequest.getDefaultInstance());
+    ReplicaStatus status = connection.status(replica.group(), TIMEOUT);
     if (status.getRole() == ReplicaRole.LEADER) {
       elections.putIfAbsent(
           new Term(replica.group(), status.getTerm()),

@@ -1,6 +1,7 @@
 package io.keelmq.chaos.network;
 
 import io.keelmq.common.HostPort;
+import io.keelmq.local.ChildProcess;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalCluster;
@@ -9,7 +10,6 @@ import io.keelmq.local.SystemCommand;
 import io.keelmq.local.Waiting;
 import java.io.IOException;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ public final class Haproxy implements AutoCloseable {
   private final HostPort forBrokers;
   private final HostPort forNameServers;
   private final List<String> launcher;
-  private Optional<Process> process = Optional.empty();
+  private Optional<ChildProcess> process = Optional.empty();
 
   /**
    * @param launcher the words before its command, such as those that enter a namespace
@@ -61,22 +61,19 @@ public final class Haproxy implements AutoCloseable {
   }
 
   /** Returns when it accepts connections. */
-  public void start(LocalCluster cluster) throws IOException {
+  public void start(LocalCluster cluster) {
     Path log = cluster.dir().resolve("logs/haproxy.log");
     var command = new ArrayList<>(launcher);
     command.addAll(List.of("haproxy", "-db", "-f", shipped("haproxy.cfg").toString()));
-    var builder =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+    var builder = new ProcessBuilder(command);
     builder.environment().put("FOR_BROKERS", forBrokers.toString());
     builder.environment().put("FOR_NAME_SERVERS", forNameServers.toString());
     name(cluster.brokers(), "BROKER_", builder.environment());
     name(cluster.nameServers(), "NAME_SERVER_", builder.environment());
-    Process started = builder.start();
+    var started = ChildProcess.start(builder, log);
     process = Optional.of(started);
     if (!Waiting.until(START_WITHIN, () -> !started.isAlive() || accepts()) || !started.isAlive()) {
-      throw new ClusterFailure("HAProxy has not started: " + Files.readString(log));
+      throw new ClusterFailure("HAProxy has not started: " + started.log());
     }
   }
 
@@ -97,7 +94,7 @@ public final class Haproxy implements AutoCloseable {
 
   @Override
   public void close() {
-    process.ifPresent(running -> running.destroyForcibly().onExit().join());
+    process.ifPresent(ChildProcess::kill);
     process = Optional.empty();
   }
 }

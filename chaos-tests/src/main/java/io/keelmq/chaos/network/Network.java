@@ -4,11 +4,13 @@ import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Node;
 import io.keelmq.local.Sandbox;
 import io.keelmq.local.SystemCommand;
+import io.keelmq.local.Waiting;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -31,6 +33,9 @@ public final class Network {
   private static final int FIRST_HOST = 100;
 
   private static final int LAST_HOST = 250;
+
+  /** How long a connection is dead before its client notices. */
+  private static final Duration UNNOTICED = Duration.ofSeconds(2);
 
   private final Map<String, String> addresses = new LinkedHashMap<>();
   private final Path hostsFile;
@@ -69,6 +74,10 @@ public final class Network {
 
   public String address(String host) {
     return addresses.get(host);
+  }
+
+  public List<String> hosts() {
+    return List.copyOf(addresses.keySet());
   }
 
   /** The name under which all hosts find this one. */
@@ -115,16 +124,33 @@ public final class Network {
     return ports;
   }
 
-  /** Drops the packets of these connections. New connections work. */
-  public void lose(String client, List<String> ports, Collection<String> servers) {
-    String set = "{ " + String.join(", ", ports) + " }";
-    nft(
-        drop(List.of(client), servers, "tcp sport " + set)
-            + drop(servers, List.of(client), "tcp dport " + set));
+  /**
+   * Breaks the connections of clients to servers, as a firewall does that loses its state. Their
+   * packets are dropped, and a little later they end at the client only. New connections work.
+   */
+  public void breakConnections(List<String> clients, List<String> servers) {
+    var lost = new LinkedHashMap<String, List<String>>();
+    for (String client : clients) {
+      List<String> ports = connections(client, servers);
+      if (ports.isEmpty()) {
+        throw new ClusterFailure(client + " has no connection to a broker");
+      }
+      String set = "{ " + String.join(", ", ports) + " }";
+      nft(
+          drop(List.of(client), servers, "tcp sport " + set)
+              + drop(servers, List.of(client), "tcp dport " + set));
+      lost.put(client, ports);
+    }
+    Waiting.pause(UNNOTICED);
+    lost.forEach((client, ports) -> abort(client, ports, servers));
   }
 
-  /** Aborts these connections at the client's end. */
-  public void abort(String client, List<String> ports, Collection<String> servers) {
+  /** Removes all rules. */
+  public void heal() {
+    nft("flush chain " + CHAIN);
+  }
+
+  private void abort(String client, List<String> ports, Collection<String> servers) {
     in(
         client,
         "ss -HtnK "
@@ -133,11 +159,6 @@ public final class Network {
       throw new ClusterFailure(
           "`ss -K` did not end a connection: the kernel needs CONFIG_INET_DIAG_DESTROY");
     }
-  }
-
-  /** Removes all rules. */
-  public void heal() {
-    nft("flush chain " + CHAIN);
   }
 
   private void add(String host) {

@@ -1,19 +1,15 @@
 package io.keelmq.chaos.power;
 
-import io.grpc.StatusRuntimeException;
 import io.keelmq.chaos.faults.ArmedBroker;
 import io.keelmq.chaos.faults.Faults;
+import io.keelmq.chaos.faults.PowerDisks;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.failpoint.Failpoint;
-import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.NodeStatus.State;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.ReplicaStatus;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,8 +19,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.ToLongFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A stopped replica whose next start has to truncate its log or adopt the leader's, and the
@@ -80,8 +74,6 @@ record PowerCutTarget(Node node, Failpoint failpoint, long upTo) {
           Failpoint.SWAP_PUBLISHED,
           Failpoint.LOAD_ROWS_RESTORED);
 
-  private static final Logger LOG = LoggerFactory.getLogger(PowerCutTarget.class);
-
   private static final Duration DEADLINE = Duration.ofMinutes(5);
 
   /** Longer than a leader without followers remains the leader. */
@@ -101,17 +93,17 @@ record PowerCutTarget(Node node, Failpoint failpoint, long upTo) {
     cluster.awaitReady(cluster.brokers(), DEADLINE);
     Node leader = cluster.leader();
     List<Node> others = othersThan(leader, cluster);
-    Path log = disks.replica(leader.id()).resolve("log");
+    Path log = disks.replica(leader).resolve("log");
     boolean beyondASegment = faults.draw(0, 2) == 1;
     // Killed, not paused: paused replicas would later read what the leader has already sent them.
     faults.kill(others);
     Path active = lastSegment(log);
-    long bytes = size(active);
+    long bytes = active.toFile().length();
     Waiting.until(
         ALONE,
         () ->
             !lastSegment(log).equals(active)
-                || (!beyondASegment && size(lastSegment(log)) > bytes));
+                || (!beyondASegment && lastSegment(log).toFile().length() > bytes));
     faults.kill(leader);
     OptionalLong kept = lastIndex(others, disks);
     faults.startAll(others, DEADLINE);
@@ -141,7 +133,7 @@ record PowerCutTarget(Node node, Failpoint failpoint, long upTo) {
   private static OptionalLong lastIndex(List<Node> nodes, PowerDisks disks) {
     List<SegmentTail> tails =
         nodes.stream()
-            .map(node -> SegmentTail.of(disks.replica(node.id()).resolve("log")))
+            .map(node -> SegmentTail.of(disks.replica(node).resolve("log")))
             .flatMap(Optional::stream)
             .toList();
     return tails.size() == nodes.size()
@@ -153,19 +145,18 @@ record PowerCutTarget(Node node, Failpoint failpoint, long upTo) {
   static PowerCutTarget adopt(Faults faults) {
     LocalCluster cluster = faults.cluster();
     cluster.awaitReady(cluster.brokers(), DEADLINE);
-    Node behind = cluster.brokers().get(faults.draw(0, cluster.brokers().size()));
+    Node behind = faults.drawOne(cluster.brokers());
     List<Node> others = othersThan(behind, cluster);
     faults.kill(behind);
     faults.awaitMoreOks(300, DEADLINE);
     long end = most(others, ReplicaStatus::getLogLastIndex);
-    // For Raft, a replica's log begins after its second-newest snapshot.
-    others.forEach(node -> snapshotBehind(snapshotBehind(end, node), node));
+    others.forEach(node -> faults.dropLogUpTo(end, node, DEADLINE));
     return at(behind, ADOPT, others, faults);
   }
 
   private static PowerCutTarget at(
       Node node, Set<Failpoint> failpoints, List<Node> others, Faults faults) {
-    Failpoint drawn = List.copyOf(failpoints).get(faults.draw(0, failpoints.size()));
+    Failpoint drawn = faults.drawOne(List.copyOf(failpoints));
     return new PowerCutTarget(node, drawn, most(others, ReplicaStatus::getCommittedIndex));
   }
 
@@ -188,16 +179,9 @@ record PowerCutTarget(Node node, Failpoint failpoint, long upTo) {
 
   private boolean isPast(LocalCluster cluster) {
     return cluster.status(node).state() == State.READY
-        && reaches(node, ReplicaStatus::getAppliedIndex, upTo);
-  }
-
-  private static boolean reaches(Node node, ToLongFunction<ReplicaStatus> what, long index) {
-    try (var replica = new ReplicaAccess(node)) {
-      return what.applyAsLong(replica.status()) >= index;
-    } catch (StatusRuntimeException e) {
-      LOG.debug("the replica may have just died, or is busy: {}", node.id(), e);
-      return false;
-    }
+        && ReplicaAccess.statusIfAnswered(node)
+            .filter(it -> it.getAppliedIndex() >= upTo)
+            .isPresent();
   }
 
   private static List<Node> othersThan(Node node, LocalCluster cluster) {
@@ -207,58 +191,10 @@ record PowerCutTarget(Node node, Failpoint failpoint, long upTo) {
   }
 
   private static long most(List<Node> nodes, ToLongFunction<ReplicaStatus> what) {
-    long most = 0;
-    for (Node node : nodes) {
-      try (var replica = new ReplicaAccess(node)) {
-        most = Math.max(most, what.applyAsLong(replica.status()));
-      } catch (StatusRuntimeException e) {
-        throw new IllegalStateException(node.id() + " is ready but does not report its status", e);
-      }
-    }
-    return most;
-  }
-
-  /**
-   * Takes a snapshot that ends after an entry; after the next snapshot, Raft's log begins there.
-   *
-   * @return where the snapshot ends
-   */
-  private static long snapshotBehind(long index, Node node) {
-    boolean taken =
-        Waiting.until(
-            DEADLINE,
-            () -> {
-              if (reaches(node, ReplicaStatus::getSnapshotIndex, index + 1)) {
-                return true;
-              }
-              askForSnapshot(node);
-              return false;
-            });
-    if (!taken) {
-      throw new ClusterFailure(
-          "%s took no snapshot after entry %d within %s".formatted(node.id(), index, DEADLINE));
-    }
-    return most(List.of(node), ReplicaStatus::getSnapshotIndex);
-  }
-
-  /** Returns when the replica has taken a snapshot or refused to. */
-  static void askForSnapshot(Node node) {
-    try (var replica = new ReplicaAccess(node)) {
-      replica.takeSnapshot();
-    } catch (StatusRuntimeException e) {
-      LOG.debug("the replica has just taken a snapshot, or has lost its power: {}", node.id(), e);
-    }
+    return nodes.stream().map(ReplicaAccess::statusOf).mapToLong(what).max().orElse(0);
   }
 
   private static Path lastSegment(Path log) {
     return SegmentTail.segments(log).last();
-  }
-
-  private static long size(Path file) {
-    try {
-      return Files.size(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot read " + file, e);
-    }
   }
 }

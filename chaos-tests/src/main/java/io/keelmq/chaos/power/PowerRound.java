@@ -14,7 +14,6 @@ import java.util.Optional;
  * @param failpoint at which a replica was to end right before the cut; {@code seen} says whether it
  *     did
  * @param cutMicros from the first disk to the last
- * @param scans how often the disks were read: those of running replicas change meanwhile
  * @param torn the torn writes that were added to the disks
  */
 public record PowerRound(
@@ -25,13 +24,7 @@ public record PowerRound(
     Optional<Failpoint> failpoint,
     long cutMicros,
     DurableCopies.Count onDisk,
-    int scans,
     List<String> torn) {
-
-  public PowerRound withTorn(List<String> tears) {
-    return new PowerRound(
-        number, victims, moment, seen, failpoint, cutMicros, onDisk, scans, List.copyOf(tears));
-  }
 
   /**
    * @param inRun its number across all clusters of a run

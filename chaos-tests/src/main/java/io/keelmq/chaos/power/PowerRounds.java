@@ -3,16 +3,13 @@ package io.keelmq.chaos.power;
 import io.keelmq.chaos.checks.DurableCopies;
 import io.keelmq.chaos.faults.DiskScan;
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.faults.LoopDisk;
+import io.keelmq.chaos.faults.PowerCut;
+import io.keelmq.chaos.faults.PowerDisks;
 import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.power.PowerPlan.Moment;
 import io.keelmq.chaos.workload.History;
-import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.Seed;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +29,6 @@ public final class PowerRounds {
   public static final Duration START_DEADLINE = Duration.ofMinutes(5);
 
   private static final Duration PROGRESS = Duration.ofMinutes(5);
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final int MAX_SCANS = 3;
 
   private final PowerPlan plan;
@@ -54,14 +50,14 @@ public final class PowerRounds {
   }
 
   public void inject(Faults faults, History history) {
+    faults.use(disks);
     if (plan.expectsLoss()) {
       syncTheBeginning(faults);
     }
-    try (PowerCut power = PowerCut.start()) {
-      for (int i = 1; i <= plan.rounds() && faults.problems().isEmpty(); i++) {
-        faults.awaitMoreOks(faults.draw(300, 1_000), PROGRESS);
-        round(i, faults, history, power);
-      }
+
+    for (int i = 1; i <= plan.rounds() && faults.problems().isEmpty(); i++) {
+      faults.awaitMoreOks(faults.draw(300, 1_000), PROGRESS);
+      round(i, faults, history);
     }
     if (!plan.expectsLoss()) {
       faults.awaitMoreOks(300, PROGRESS);
@@ -75,40 +71,47 @@ public final class PowerRounds {
   private static void syncTheBeginning(Faults faults) {
     faults.awaitMoreOks(300, PROGRESS);
     for (Node broker : faults.cluster().brokers()) {
-      try (var replica = new ReplicaAccess(broker)) {
-        replica.takeSnapshot();
-      }
+      faults.await(
+          broker.id() + " takes a snapshot", PROGRESS, () -> ReplicaAccess.snapshot(broker));
     }
   }
 
-  private void round(int number, Faults faults, History history, PowerCut power) {
+  private void round(int number, Faults faults, History history) {
     Moment moment = plan.drawMoment(faults::draw);
     boolean torn = plan.drawTorn(faults::draw);
-    Optional<PowerCutTarget> cutTarget = cutTarget(moment, faults);
-    List<Node> victims = drawVictims(faults, cutTarget.map(PowerCutTarget::node));
+    Optional<PowerCutTarget> target = cutTarget(moment, faults);
+    List<Node> victims = drawVictims(faults, target.map(PowerCutTarget::node));
+    disks.prepare(victims);
+    Optional<Boolean> hit = target.map(at -> at.isHit(faults));
+    if (moment == Moment.SNAPSHOT) {
+      // A replica takes no snapshot by itself within a minute after the last.
+      victims.forEach(node -> CompletableFuture.runAsync(() -> ReplicaAccess.snapshot(node)));
+    }
+    PowerCut.Done done = faults.cutPower(victims, watched(victims, moment), linger(moment, faults));
+    faults.restorePower(victims);
 
-    PowerCut.Done done = cut(victims, moment, cutTarget, faults, power);
-    for (Node victim : victims) {
-      LoopDisk disk = disks.disk(victim.id());
-      disk.unmount();
-      disk.mount();
-      String flaw = disks.cutFlaw(victim.id());
-      if (!flaw.isEmpty()) {
-        faults.problem("VOID: round " + number + ": " + flaw);
-      }
+    List<Node> brokers = faults.cluster().brokers();
+    DurableCopies.Count onDisk = scan(brokers, victims, history);
+    if (!plan.expectsLoss() && onDisk.tooFew() > 0) {
+      reportLoss(number, onDisk, victims, faults);
     }
-    faults.note("cut " + victims.stream().map(Node::id).toList() + " " + moment);
-    PowerRound round = sample(number, victims, moment, cutTarget, done, history);
-    judge(round, faults.cluster(), faults);
-    if (torn) {
-      round = round.withTorn(tear(round, faults));
-      PowerRound again = sample(number, victims, moment, cutTarget, done, history);
-      if (again.onDisk().tooFew() > round.onDisk().tooFew()) {
-        faults.problem(
-            "VOID: round %d: overwriting unsynced data destroyed %d acknowledged messages"
-                .formatted(number, again.onDisk().tooFew() - round.onDisk().tooFew()));
-      }
+    List<String> tears = torn ? tear(victims, faults) : List.of();
+    long destroyed = torn ? scan(brokers, victims, history).tooFew() - onDisk.tooFew() : 0;
+    if (destroyed > 0) {
+      faults.problem(
+          "VOID: round %d: overwriting unsynced data destroyed %d acknowledged messages"
+              .formatted(number, destroyed));
     }
+    var round =
+        new PowerRound(
+            number,
+            victims,
+            moment,
+            hit.orElse(done.seen()),
+            target.map(PowerCutTarget::failpoint),
+            done.micros(),
+            onDisk,
+            tears);
     rounds.add(round);
     restart(victims, faults);
     onRound.accept(round);
@@ -120,43 +123,6 @@ public final class PowerRounds {
       case ADOPT -> Optional.of(PowerCutTarget.adopt(faults));
       case ANY, ROLL, SNAPSHOT, MIXED -> Optional.empty();
     };
-  }
-
-  private PowerCut.Done cut(
-      List<Node> victims,
-      Moment moment,
-      Optional<PowerCutTarget> cutTarget,
-      Faults faults,
-      PowerCut power) {
-    LocalCluster cluster = faults.cluster();
-    List<Path> mounts = victims.stream().map(node -> disks.disk(node.id()).folder()).toList();
-    power.prepare(mounts);
-    boolean hit = cutTarget.map(at -> at.isHit(faults)).orElse(false);
-    var request =
-        new PowerCut.Request(
-            mounts,
-            victims.stream()
-                .filter(cluster::isRunning)
-                .map(cluster::pid)
-                .filter(pid -> pid > 0)
-                .toList(),
-            watched(victims, moment),
-            PATIENCE,
-            linger(moment, faults));
-
-    if (moment == Moment.SNAPSHOT) {
-      victims.forEach(PowerRounds::askForSnapshot);
-    }
-    faults.disturb();
-    PowerCut.Done done = power.cut(request);
-    cluster.killIfRunning(victims);
-    faults.count(victims.size() + " without power");
-    return cutTarget.isPresent() ? new PowerCut.Done(hit, done.micros()) : done;
-  }
-
-  /** Requests a snapshot: a replica takes none by itself within a minute after the last. */
-  private static void askForSnapshot(Node node) {
-    CompletableFuture.runAsync(() -> PowerCutTarget.askForSnapshot(node));
   }
 
   /**
@@ -188,7 +154,7 @@ public final class PowerRounds {
   }
 
   private List<Path> folders(List<Node> victims, String name) {
-    return victims.stream().map(node -> disks.replica(node.id()).resolve(name)).toList();
+    return victims.stream().map(node -> disks.replica(node).resolve(name)).toList();
   }
 
   /** A roll takes several milliseconds, a snapshot several tens of them. */
@@ -204,81 +170,54 @@ public final class PowerRounds {
     return Duration.ofNanos(1_000L * faults.draw(0, mostMicros));
   }
 
-  /** Checks that everything acknowledged by then is on a majority of the disks. */
-  private PowerRound sample(
-      int number,
-      List<Node> victims,
-      Moment moment,
-      Optional<PowerCutTarget> cutTarget,
-      PowerCut.Done done,
-      History history) {
-    int majority = disks.nodes().size() / 2 + 1;
-    int scans = 0;
-    DurableCopies.Count count;
-    do {
-      scans++;
-      var copies = new DurableCopies(majority);
-      history.replaySoFar(copies::event);
-      for (String node : disks.nodes()) {
+  /**
+   * Counts the disks that have each acknowledged message. Those of running replicas change
+   * meanwhile, so a shortage is counted again.
+   */
+  private DurableCopies.Count scan(List<Node> brokers, List<Node> victims, History history) {
+    for (int scans = 1; ; scans++) {
+      var copies = new DurableCopies(brokers.size() / 2 + 1);
+      history.replay(copies::event);
+      for (Node node : brokers) {
         copies.diskBegins();
         DiskScan.scan(
             disks.replica(node), payload -> copies.present(payload.producer(), payload.seq()));
       }
-      count = copies.count();
-    } while (count.tooFew() > 0 && scans < MAX_SCANS && victims.size() < disks.nodes().size());
-    return new PowerRound(
-        number,
-        victims,
-        moment,
-        done.seen(),
-        cutTarget.map(PowerCutTarget::failpoint),
-        done.micros(),
-        count,
-        scans,
-        List.of());
+      DurableCopies.Count count = copies.count();
+      if (count.tooFew() == 0 || scans == MAX_SCANS || victims.size() == brokers.size()) {
+        return count;
+      }
+    }
   }
 
   /** Adds torn writes on every disk that lost its power. */
-  private List<String> tear(PowerRound round, Faults faults) {
+  private List<String> tear(List<Node> victims, Faults faults) {
     var tears = new ArrayList<String>();
     var random = new Seed(faults.draw(0, Integer.MAX_VALUE)).random();
-    for (Node victim : round.victims()) {
-      TornTail.of(disks.replica(victim.id()).resolve("log"))
+    for (Node victim : victims) {
+      TornTail.of(disks.replica(victim).resolve("log"))
           .ifPresent(
               tail -> {
                 tears.add(victim.id() + " " + tail.tear(random));
                 String flaw = tail.flaw();
                 if (!flaw.isEmpty()) {
-                  faults.problem("VOID: round " + round.number() + ": " + flaw);
+                  faults.problem("VOID: " + flaw);
                 }
               });
     }
     return tears;
   }
 
-  private void judge(PowerRound round, LocalCluster cluster, Faults faults) {
-    if (plan.expectsLoss() || round.onDisk().tooFew() == 0) {
-      return;
-    }
+  /** Also copies the disks in their state after the cut, before the replicas repair them. */
+  private void reportLoss(
+      int number, DurableCopies.Count onDisk, List<Node> victims, Faults faults) {
     faults.problem(
         "BROKEN: acknowledged messages are on a majority of the disks (%d messages are not, %d of them on no disk), round %d"
-            .formatted(round.onDisk().tooFew(), round.onDisk().nowhere(), round.number()));
-    round.onDisk().examples().forEach(example -> faults.problem("  " + example));
-    keepDisks(round, cluster.dir().resolve("disks"));
-  }
-
-  /** Copies the disks in their state after the cut, before the replicas repair them. */
-  private void keepDisks(PowerRound round, Path folder) {
-    try {
-      Path kept = Files.createDirectories(folder.resolve("after-cut-" + round.number()));
-      for (Node victim : round.victims()) {
-        LoopDisk disk = disks.disk(victim.id());
-        disk.unmount();
-        disk.copyTo(kept.resolve(victim.id() + ".img"));
-        disk.mount();
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot keep the disks", e);
+            .formatted(onDisk.tooFew(), onDisk.nowhere(), number));
+    onDisk.examples().forEach(example -> faults.problem("  " + example));
+    Path folder = faults.cluster().dir().resolve("disks");
+    for (Node victim : victims) {
+      disks.copyImage(victim, folder.resolve(victim.id() + "-after-cut-" + number + ".img"));
     }
   }
 
@@ -289,19 +228,11 @@ public final class PowerRounds {
     }
     faults.startAll(victims, START_DEADLINE);
     for (Node victim : victims) {
-      if (!plan.expectsLoss() && hasRemains(disks.replica(victim.id()))) {
+      if (!plan.expectsLoss() && !DiskScan.quarantined(disks.replica(victim)).isEmpty()) {
         faults.problem(
             "BROKEN: every replica can continue after a power loss; %s has quarantined its data"
                 .formatted(victim.id()));
       }
-    }
-  }
-
-  private static boolean hasRemains(Path replica) {
-    try (var entries = Files.list(replica)) {
-      return entries.anyMatch(entry -> entry.getFileName().toString().startsWith("set-aside-"));
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot list " + replica, e);
     }
   }
 }

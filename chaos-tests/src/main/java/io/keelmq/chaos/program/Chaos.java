@@ -1,14 +1,14 @@
 package io.keelmq.chaos.program;
 
 import io.keelmq.chaos.drills.Drills;
+import io.keelmq.chaos.faults.Fault;
+import io.keelmq.chaos.faults.Fault.Needs;
 import io.keelmq.chaos.golden.GoldenFolder;
 import io.keelmq.chaos.live.LiveRounds;
 import io.keelmq.chaos.report.ChaosReport;
 import io.keelmq.chaos.report.Part;
 import io.keelmq.chaos.report.Progress;
 import io.keelmq.chaos.run.ChaosOptions;
-import io.keelmq.chaos.run.Fault;
-import io.keelmq.chaos.run.Fault.Needs;
 import io.keelmq.client.KeelException;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;

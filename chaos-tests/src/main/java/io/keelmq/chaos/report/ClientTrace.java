@@ -1,10 +1,9 @@
 package io.keelmq.chaos.report;
 
-import io.keelmq.chaos.checks.Event;
 import io.keelmq.chaos.checks.Event.Call;
 import io.keelmq.chaos.checks.Event.Got;
+import io.keelmq.chaos.workload.History;
 import io.keelmq.common.Json;
-import io.keelmq.sdk.SdkHistory;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -47,7 +46,6 @@ public final class ClientTrace {
       long deliveryPauseMillis,
       long slowestDeliveryMillis,
       long slowestOrderedMillis) {
-
     /** The sum of the failures, and the longer of each time. */
     Figures and(Figures other) {
       return new Figures(
@@ -99,29 +97,30 @@ public final class ClientTrace {
 
   private final List<Pause> orderedWaits = new ArrayList<>();
 
-  public ClientTrace(SdkHistory history) {
+  public ClientTrace(History history) {
     for (Lane lane : Lane.values()) {
       times.put(lane, new ArrayList<>());
     }
     var acknowledged = new HashMap<String, Long>();
     var delivered = new HashMap<String, Long>();
-    for (Event event : history.events()) {
-      if (event instanceof Call call && call.isSend() && !call.isOk()) {
-        failures.add(call);
-      } else if (event instanceof Call call && call.isSend()) {
-        long endMillis = call.beganMillis() + call.tookMillis();
-        sends.add(endMillis);
-        if (isUndelayed(call.key())) {
-          acknowledged.put(call.key(), endMillis);
-          times.get(isOrdered(call.key()) ? Lane.ORDERED_SENDS : Lane.SENDS).add(endMillis);
-        }
-      } else if (event instanceof Got got && isUndelayed(got.key())) {
-        delivered.putIfAbsent(got.key(), got.atMillis());
-        times
-            .get(isOrdered(got.key()) ? Lane.ORDERED_DELIVERIES : Lane.DELIVERIES)
-            .add(got.atMillis());
-      }
-    }
+    history.replay(
+        event -> {
+          if (event instanceof Call call && call.isSend() && !call.isOk()) {
+            failures.add(call);
+          } else if (event instanceof Call call && call.isSend()) {
+            long endMillis = call.endedMillis();
+            sends.add(endMillis);
+            if (isUndelayed(call.key())) {
+              acknowledged.put(call.key(), endMillis);
+              times.get(isOrdered(call.key()) ? Lane.ORDERED_SENDS : Lane.SENDS).add(endMillis);
+            }
+          } else if (event instanceof Got got && isUndelayed(got.key())) {
+            delivered.putIfAbsent(got.key(), got.atMillis());
+            times
+                .get(isOrdered(got.key()) ? Lane.ORDERED_DELIVERIES : Lane.DELIVERIES)
+                .add(got.atMillis());
+          }
+        });
     acknowledged.forEach(
         (key, millis) ->
             (isOrdered(key) ? orderedWaits : waits)
@@ -132,9 +131,7 @@ public final class ClientTrace {
   /** The figures for the time between two moments. A pause that began in it counts whole. */
   Figures between(long fromMillis, long toMillis) {
     List<Call> failed =
-        failures.stream()
-            .filter(call -> isIn(call.beganMillis() + call.tookMillis(), fromMillis, toMillis))
-            .toList();
+        failures.stream().filter(call -> isIn(call.endedMillis(), fromMillis, toMillis)).toList();
     long ordered = failed.stream().filter(call -> call.kind().equals("send-fifo")).count();
     long transactional =
         failed.stream().filter(call -> call.kind().equals("send-transaction")).count();
@@ -177,7 +174,7 @@ public final class ClientTrace {
 
   /** When the failed sends ended. */
   LongStream failures() {
-    return failures.stream().mapToLong(call -> call.beganMillis() + call.tookMillis());
+    return failures.stream().mapToLong(call -> call.endedMillis());
   }
 
   private long longest(Lane lane, long fromMillis, long toMillis) {

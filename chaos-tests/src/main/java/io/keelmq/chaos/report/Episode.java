@@ -1,6 +1,6 @@
 package io.keelmq.chaos.report;
 
-import io.keelmq.chaos.run.Fault;
+import io.keelmq.chaos.faults.Fault;
 import io.keelmq.sdk.RemotingJava;
 import io.keelmq.sdk.SdkLoad;
 import io.keelmq.sdk.SdkVerdict.Outage;

@@ -1,6 +1,6 @@
 package io.keelmq.chaos.report;
 
-import java.util.ArrayList;
+import io.keelmq.client.cli.base.Table;
 import java.util.List;
 import java.util.Locale;
 
@@ -12,18 +12,8 @@ record FigureTable(String title, List<String> heads, List<List<String>> rows) {
   }
 
   String text() {
-    var all = new ArrayList<>(List.of(heads));
-    all.addAll(rows);
-    var text = new StringBuilder(title + "\n");
-    for (List<String> row : all) {
-      var line = new StringBuilder();
-      for (int i = 0; i < row.size(); i++) {
-        int column = i;
-        int width = all.stream().mapToInt(each -> each.get(column).length()).max().orElseThrow();
-        line.append("  ").append(row.get(i)).append(" ".repeat(width - row.get(i).length()));
-      }
-      text.append(line.toString().stripTrailing()).append('\n');
-    }
-    return text.toString();
+    var table = new Table(heads.toArray(String[]::new));
+    rows.forEach(row -> table.row(row.toArray()));
+    return title + "\n" + table;
   }
 }

@@ -1,6 +1,6 @@
 package io.keelmq.chaos.report;
 
-import io.keelmq.chaos.run.Fault;
+import io.keelmq.chaos.faults.Fault;
 import io.keelmq.common.Json;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -6,15 +6,14 @@ import io.keelmq.chaos.faults.ReplicaAccess;
 import io.keelmq.chaos.faults.ReplicaReading;
 import io.keelmq.chaos.run.ChaosRun;
 import io.keelmq.chaos.workload.History;
+import io.keelmq.chaos.workload.Lane;
 import io.keelmq.chaos.workload.Workload;
 import io.keelmq.chaos.workload.WorkloadOptions;
 import io.keelmq.client.KeelClient;
 import io.keelmq.common.Json;
 import io.keelmq.local.DiskUse;
-import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
-import io.keelmq.local.ReachedLevels;
 import io.keelmq.local.Seed;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.TopicType;
@@ -29,7 +28,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * The scenario of the drill {@code retention}. It fills a second topic with a short retention, next
@@ -40,44 +38,44 @@ import java.util.concurrent.locks.LockSupport;
 public final class RetentionRun {
 
   public static final Duration PROGRESS = Duration.ofMinutes(2);
+  public static final Duration START_DEADLINE = Duration.ofMinutes(3);
 
   private static final String TICKS = "ticks";
-  public static final Duration START_DEADLINE = Duration.ofMinutes(3);
   private static final Duration POLL = Duration.ofSeconds(2);
-  private static final int NEEDED_LEVEL = 2;
+  private static final Duration KEPT = Duration.ofDays(30);
 
   /**
-   * @param kept the retention of the run's own topic
-   * @param retention the retention of the other topic
-   * @param ticks the workload of the other topic
-   * @param bodyBytes of each message in both topics
-   * @param betweenSnapshots of one replica
+   * The retention is seconds instead of an hour, so the usual minute between snapshots is too long.
    */
-  public record Plan(
-      Duration length,
-      int kills,
-      Duration kept,
-      Duration retention,
-      WorkloadOptions ticks,
-      int bodyBytes,
-      Duration betweenSnapshots) {}
+  private static final Duration BETWEEN_SNAPSHOTS = Duration.ofSeconds(10);
 
-  private final Plan plan;
+  private final Duration length;
+  private final int kills;
+  private final Duration retention;
+  private final WorkloadOptions load;
   private final Seed seed;
-  private final Faults faults;
+
   private final DiskUseHistory disks = new DiskUseHistory();
   private final RetentionCheck judge;
   private final Map<String, Counted> relocated = new TreeMap<>();
   private final Map<String, Counted> freed = new TreeMap<>();
   private final NavigableMap<Long, Long> tickOks = new TreeMap<>();
+  private Faults faults;
   private long beganNanos;
   private long snapshots;
 
-  public RetentionRun(Plan plan, Seed seed, Faults faults) {
-    this.plan = plan;
+  /**
+   * @param retention that of the second topic
+   * @param load that of the second topic; all bodies of both topics have the same size
+   */
+  public RetentionRun(
+      Duration length, int kills, Duration retention, WorkloadOptions load, Seed seed) {
+    this.length = length;
+    this.kills = kills;
+    this.retention = retention;
+    this.load = load;
     this.seed = seed;
-    this.faults = faults;
-    this.judge = new RetentionCheck(plan.retention());
+    this.judge = new RetentionCheck(retention);
   }
 
   /** A counter of a process, which restarts at 0 with the process. */
@@ -97,24 +95,18 @@ public final class RetentionRun {
     }
   }
 
-  /**
-   * @param topic the run's own
-   */
-  public void run(String topic) {
-    LocalCluster cluster = faults.cluster();
-    try (var client = KeelClient.connect(cluster.endpoints());
-        var history = History.create(cluster.dir().resolve("logs/ticks.bin"), System::nanoTime)) {
-      var levels = ReachedLevels.await(client, PROGRESS);
-      if (levels.values().stream().anyMatch(level -> level.now() < NEEDED_LEVEL)) {
-        faults.problem("VOID: the group relocates no messages at its feature level, " + levels);
-      }
-      client.admin().alterTopic(topic, OptionalInt.empty(), Optional.of(plan.kept()));
-      client.admin().createTopic(TICKS, TopicType.NORMAL, plan.ticks().queues(), plan.retention());
-      var ticks = new Workload(client, TICKS, plan.ticks(), history, seed, judge);
+  public void run(Faults injector) {
+    faults = injector;
+    KeelClient client = faults.client();
+    try (var history =
+        History.create(faults.cluster().dir().resolve("logs/ticks.bin"), System::nanoTime)) {
+      client.admin().alterTopic(ChaosRun.TOPIC, OptionalInt.empty(), Optional.of(KEPT));
+      client.admin().createTopic(TICKS, TopicType.NORMAL, load.queues(), retention);
+      var ticks = new Workload(client, Lane.only(TICKS, load.queues()), load, history, seed, judge);
       try (ticks) {
         ticks.start();
         beganNanos = System.nanoTime();
-        go(ticks);
+        runLoad(ticks);
         ticks.stopSending();
         readReplicas(ticks, history);
       }
@@ -126,24 +118,23 @@ public final class RetentionRun {
     disks.problems().forEach(faults::problem);
   }
 
-  private void go(Workload ticks) {
-    long length = plan.length().toNanos();
-    long nextSnapshots = plan.betweenSnapshots().toNanos();
+  private void runLoad(Workload ticks) {
+    long lengthNanos = length.toNanos();
+    long nextSnapshots = BETWEEN_SNAPSHOTS.toNanos();
     // A replica that was killed late frees its disk space late, so the run may take twice as long.
     for (int killed = 0;
-        sinceBegin() < length || (sinceBegin() < 2 * length && !disks.problems().isEmpty()); ) {
-      LockSupport.parkNanos(POLL.toNanos());
+        sinceBegin() < lengthNanos
+            || (sinceBegin() < 2 * lengthNanos && !disks.problems().isEmpty()); ) {
+      Waiting.pause(POLL);
       sample(ticks);
       if (sinceBegin() >= nextSnapshots) {
-        takeSnapshots();
-        nextSnapshots = sinceBegin() + plan.betweenSnapshots().toNanos();
+        // A replica refuses while it sends its last snapshot to another one.
+        snapshots += faults.cluster().brokers().stream().filter(ReplicaAccess::snapshot).count();
+        nextSnapshots = sinceBegin() + BETWEEN_SNAPSHOTS.toNanos();
       }
-      if (killed < plan.kills() && sinceBegin() >= length / (plan.kills() + 1) * (killed + 1)) {
+      if (killed < kills && sinceBegin() >= lengthNanos / (kills + 1) * (killed + 1)) {
         killed++;
-        Node leader = faults.cluster().leader();
-        faults.kill(leader);
-        faults.awaitMoreOks(1, PROGRESS);
-        faults.startAll(List.of(leader), START_DEADLINE);
+        faults.killAndRestart(List.of(faults.cluster().leader()), 1, PROGRESS, START_DEADLINE);
       }
     }
     sample(ticks);
@@ -153,35 +144,19 @@ public final class RetentionRun {
     return System.nanoTime() - beganNanos;
   }
 
-  /**
-   * The topic's retention is seconds instead of an hour, so the usual minute between snapshots is
-   * too long.
-   */
-  private void takeSnapshots() {
-    for (Node node : faults.cluster().brokers()) {
-      try (var replica = new ReplicaAccess(node)) {
-        replica.takeSnapshot();
-        snapshots++;
-      } catch (StatusRuntimeException e) {
-        // A snapshot is in progress, or the last one is being sent to another replica.
-        faults.note("no snapshot of " + node.id() + ": " + e.getStatus().getDescription());
-      }
-    }
-  }
-
   private void sample(Workload ticks) {
     long now = System.nanoTime();
     long sent = ticks.oks();
     tickOks.put(now, sent);
-    var old = tickOks.floorEntry(now - plan.retention().toNanos());
+    var old = tickOks.floorEntry(now - retention.toNanos());
     long gone = old == null ? 0 : old.getValue();
-    long written = (faults.oks() + sent) * plan.bodyBytes();
+    long written = (faults.oks() + sent) * load.maxBodyBytes();
     double second = TimeUnit.NANOSECONDS.toMillis(now - beganNanos) / 1e3;
     for (Node node : faults.cluster().brokers()) {
       var use = DiskUse.of(faults.cluster().dataDir(node));
       disks.add(
           new DiskUseHistory.Sample(
-              second, node.id(), use, written, written - gone * plan.bodyBytes()));
+              second, node.id(), use, written, written - gone * load.maxBodyBytes()));
       count(relocated, node, "keelmq_relocated_bytes_total");
       count(freed, node, "keelmq_log_segments_freed_total");
     }
@@ -208,7 +183,7 @@ public final class RetentionRun {
           "the reader of %s got %d messages and was notified of %d deleted ones, of at least %d"
               .formatted(TICKS, ticks.delivered(), judge.trimmedMessages(), ticks.oks()));
     }
-    history.replaySoFar(judge::event);
+    history.replay(judge::event);
     judge.judgeReader();
     readings.forEach(judge::judgeReplica);
   }
@@ -216,6 +191,9 @@ public final class RetentionRun {
   /** Appends the results of this run to its verdict. */
   public Json into(Json verdict) {
     return verdict
+        .put("seconds_of_load", length.toSeconds())
+        .put("body_bytes", load.maxBodyBytes())
+        .put("ticks_retention_seconds", retention.toSeconds())
         .put("ticks_acked", judge.acked())
         .put("ticks_gone_before_they_were_read", judge.trimmedUnread())
         .put("ticks_read_from_replicas", judge.readOfReplicas())

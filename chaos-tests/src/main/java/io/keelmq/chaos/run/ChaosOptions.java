@@ -1,5 +1,6 @@
 package io.keelmq.chaos.run;
 
+import io.keelmq.chaos.faults.Fault;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Seed;
 import java.time.Duration;

@@ -1,7 +1,6 @@
 package io.keelmq.chaos.run;
 
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.workload.History;
 import io.keelmq.chaos.workload.Lane;
 import io.keelmq.chaos.workload.WorkloadOptions;
 import io.keelmq.local.LocalCluster;
@@ -45,28 +44,15 @@ public record ChaosPlan(
   public record Leases(int processes, long minDeliveries, Duration tolerance) {}
 
   public ChaosPlan(String name, Seed seed, WorkloadOptions workload, long minOks, int minFaults) {
-    this(name, seed, workload, minOks, minFaults, DRAIN_DEADLINE);
-  }
-
-  public ChaosPlan(
-      String name,
-      Seed seed,
-      WorkloadOptions workload,
-      long minOks,
-      int minFaults,
-      Duration drainDeadline) {
-    this(name, seed, workload, minOks, minFaults, drainDeadline, LocalCluster.START_DEADLINE);
-  }
-
-  public ChaosPlan(
-      String name,
-      Seed seed,
-      WorkloadOptions workload,
-      long minOks,
-      int minFaults,
-      Duration drainDeadline,
-      Duration startDeadline) {
-    this(name, seed, workload, minOks, minFaults, drainDeadline, startDeadline, Optional.empty());
+    this(
+        name,
+        seed,
+        workload,
+        minOks,
+        minFaults,
+        DRAIN_DEADLINE,
+        LocalCluster.START_DEADLINE,
+        Optional.empty());
   }
 
   /**
@@ -93,6 +79,10 @@ public record ChaosPlan(
         Optional.of(leases));
   }
 
+  public ChaosPlan withDeadlines(Duration drain, Duration start) {
+    return new ChaosPlan(name, seed, workload, minOks, minFaults, drain, start, leases);
+  }
+
   List<Lane> lanes() {
     return leases.isPresent() ? Lane.ALL_TYPES : Lane.only(ChaosRun.TOPIC, workload.queues());
   }
@@ -101,11 +91,5 @@ public record ChaosPlan(
   @FunctionalInterface
   public interface Scenario {
     void inject(Faults faults);
-  }
-
-  /** A scenario that also reads what the clients have seen so far. */
-  @FunctionalInterface
-  public interface WatchingScenario {
-    void inject(Faults faults, History history);
   }
 }

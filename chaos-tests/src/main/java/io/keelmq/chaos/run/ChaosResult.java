@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The results of a run. Immutable.
@@ -53,30 +52,31 @@ public record ChaosResult(
 
   /** The first fields of every tool's verdict; tools may add more. */
   public Json json(int rounds) {
-    return new Json()
-        .put("tool", plan.name())
-        .put("seed", plan.seed().value())
-        .put("rounds", rounds)
-        .put("holds", holds())
-        .put("acked", counts.acked())
-        .put("failed", counts.failed())
-        .put("unknown", counts.unknown())
-        .put("gone_messages", goneMessages)
-        .put("read_back", counts.storedOnReplicas())
-        .put("seconds", counts.wallMillis() / 1e3)
-        .putTexts("problems", problems);
+    var json =
+        new Json()
+            .put("tool", plan.name())
+            .put("seed", plan.seed().value())
+            .put("rounds", rounds)
+            .put("holds", holds())
+            .put("sent", counts.invoked())
+            .put("acked", counts.acked())
+            .put("failed", counts.failed())
+            .put("unknown", counts.unknown())
+            .put("gone_messages", goneMessages)
+            .put("read_back", counts.storedOnReplicas())
+            .put("seconds", counts.wallMillis() / 1e3)
+            .put("replicas", counts.replicas())
+            .putTexts("schedule", schedule)
+            .putTexts("broken", broken)
+            .putTexts("problems", problems);
+    leases.ifPresent(figures -> json.put("leases", figures));
+    return json;
   }
 
   public String text() {
     var lines = new ArrayList<String>();
     lines.add(
-        "chaos run "
-            + plan.name()
-            + ", seed "
-            + plan.seed().value()
-            + " (again: -Dseed="
-            + plan.seed().value()
-            + ")");
+        "chaos run %s, seed %d (again: -Dseed=%<d)".formatted(plan.name(), plan.seed().value()));
     lines.add("  schedule: " + String.join("; ", schedule));
     lines.add(
         String.format(
@@ -96,21 +96,16 @@ public record ChaosResult(
     var gaps = pauses.stream().map(Pause::longestGapNanos).toList();
     var firsts = pauses.stream().map(Pause::firstOkNanos).filter(nanos -> nanos >= 0).toList();
     lines.add(
-        "  longest pause around a fault: median "
-            + millis(Pauses.quantile(gaps, 0.5))
-            + ", max "
-            + millis(Pauses.quantile(gaps, 1))
-            + "; fault to first ack of a later send: median "
-            + millis(Pauses.quantile(firsts, 0.5))
-            + ", max "
-            + millis(Pauses.quantile(firsts, 1)));
+        "  longest pause around a fault: %s; fault to first ack of a later send: %s"
+            .formatted(millis(gaps), millis(firsts)));
     leases.ifPresent(figures -> lines.add("  " + figures));
     lines.add(holds() ? "  every promise held" : "  FAILED");
     problems.forEach(problem -> lines.add("  " + problem));
     return String.join("\n", lines);
   }
 
-  private static String millis(long nanos) {
-    return TimeUnit.NANOSECONDS.toMillis(nanos) + " ms";
+  private static String millis(List<Long> nanos) {
+    return "median %d ms, max %d ms"
+        .formatted(Pauses.quantile(nanos, 0.5) / 1_000_000, Pauses.quantile(nanos, 1) / 1_000_000);
   }
 }

@@ -1,13 +1,13 @@
 package io.keelmq.chaos.run;
 
 import io.keelmq.chaos.faults.Faults;
-import io.keelmq.chaos.workload.ConsumerProcesses;
 import io.keelmq.client.KeelClient;
+import io.keelmq.client.KeelException;
 import io.keelmq.local.ClientBootstrap;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.ClusterOptions;
-import io.keelmq.local.KillOnExit;
+import io.keelmq.local.ExitHook;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Seed;
 import java.io.IOException;
@@ -48,13 +48,13 @@ public final class ChaosRun {
   }
 
   public ChaosResult run(ChaosPlan.Scenario scenario) {
-    return run((faults, history) -> scenario.inject(faults));
+    return runWithClients((faults, clients) -> scenario.inject(faults));
   }
 
-  /** For a scenario that reads the history during the run. */
-  public ChaosResult run(ChaosPlan.WatchingScenario scenario) {
+  /** For a scenario that also reads the history, or ends lease consumers. */
+  public ChaosResult runWithClients(BiConsumer<Faults, RecordedClients> scenario) {
     var clients = new RecordedClients(plan);
-    return run(stage, plan.seed(), clients, faults -> scenario.inject(faults, clients.history()));
+    return run(stage, plan.seed(), clients, faults -> scenario.accept(faults, clients));
   }
 
   /** A run under any clients. */
@@ -65,14 +65,17 @@ public final class ChaosRun {
           try (var client = KeelClient.connect(cluster.endpoints());
               clients) {
             clients.start(cluster, client);
-            var faults = new Faults(cluster, clients::oks, seed);
+            var faults = new Faults(cluster, client, clients::oks, seed);
             try {
               scenario.inject(faults);
-            } catch (IllegalStateException | ClusterFailure e) {
+            } catch (IllegalStateException
+                | UncheckedIOException
+                | ClusterFailure
+                | KeelException e) {
               // No progress is a finding: the history until then is checked too.
               faults.problem("VOID: " + e.getMessage());
             }
-            faults.repair();
+            faults.heal(cluster.nodes());
             result.set(clients.judge(faults));
             return faults.problems().isEmpty();
           } catch (IOException e) {
@@ -80,12 +83,6 @@ public final class ChaosRun {
           }
         });
     return result.get();
-  }
-
-  /** For a scenario that also ends the lease consumers of the plan. */
-  public ChaosResult runWithConsumers(BiConsumer<Faults, ConsumerProcesses> scenario) {
-    var clients = new RecordedClients(plan);
-    return run(stage, plan.seed(), clients, faults -> scenario.accept(faults, clients.consumers()));
   }
 
   /**
@@ -103,7 +100,7 @@ public final class ChaosRun {
       Runnable onExit) {
     return run -> {
       LocalCluster cluster = LocalCluster.create(options, new ClientBootstrap());
-      var guard = new KillOnExit(cluster, onExit);
+      var guard = ExitHook.killing(cluster, onExit);
       try {
         cluster.start(groups, startDeadline);
         boolean holds = run.test(cluster);

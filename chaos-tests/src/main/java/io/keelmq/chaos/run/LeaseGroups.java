@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -58,7 +57,7 @@ final class LeaseGroups {
   }
 
   void create(KeelClient client) {
-    for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.values()) {
+    for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.ALL) {
       client
           .admin()
           .createConsumerGroup(
@@ -72,7 +71,7 @@ final class LeaseGroups {
   }
 
   void awaitConsumed(KeelClient client, Faults faults) {
-    for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.values()) {
+    for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.ALL) {
       if (!Waiting.until(plan.drainDeadline(), () -> isConsumed(client, groupPlan))) {
         faults.problem(
             "group %s has not consumed everything after %s: %s"
@@ -85,9 +84,8 @@ final class LeaseGroups {
   }
 
   /** The checks of pending messages. */
-  List<Check> checks(List<Path> histories, Faults faults, Ledger ledger) {
-    spans = new PauseSpans(faults.moments());
-    History.replayAll(histories, spans::event);
+  List<Check> checks(PauseSpans paused, Ledger ledger) {
+    spans = paused;
     timeline = new Timeline(wallMillisAtZero, spans.spans());
     dueTimes = new DueTimes(timeline, ledger, limits.tolerance().toMillis());
     return List.of(dueTimes, transactions);
@@ -113,13 +111,9 @@ final class LeaseGroups {
     return leases.broken();
   }
 
-  Json json(ChaosResult.Counts sends, int endedProcesses, Faults faults, List<String> broken) {
+  Json json(int endedProcesses, Faults faults) {
     var figures =
         new Json()
-            .put("sent", sends.invoked())
-            .put("acked", sends.acked())
-            .put("failed", sends.failed())
-            .put("unknown", sends.unknown())
             .put("timers_seen", dueTimes.seen())
             .put("timers_recalled", dueTimes.recalled())
             .put("timers_latest_ms", dueTimes.latestMillis())
@@ -134,26 +128,21 @@ final class LeaseGroups {
             .put("attempts_nobody_saw", leases.unseenAttempts())
             .put("longest_hidden_ms", leases.longestHiddenMillis())
             .put("consumer_processes_ended", endedProcesses)
-            .put("stored_on_replicas", sends.storedOnReplicas())
             .put("paused_ms", TimeUnit.NANOSECONDS.toMillis(timeline.pausedNanos()))
             .put(
                 "slowest_answer_without_fault_ms",
                 TimeUnit.NANOSECONDS.toMillis(spans.slowestWithoutFaultNanos()));
     var byKind = new Json();
-    new TreeMap<>(faults.kinds()).forEach((kind, count) -> byKind.put(kind, count));
+    faults.kinds().forEach((kind, count) -> byKind.put(kind, count));
     var byCause = new Json();
     leases.redeliveries().forEach((cause, count) -> byCause.put(cause.name(), count));
     return new Json()
-        .put("ok", faults.problems().isEmpty())
-        .put("seed", plan.seed().value())
         .put("messages_per_second_and_lane", plan.workload().ratePerProducer())
         .put("counts", figures)
         .put("faults", byKind)
         .put("redeliveries", byCause)
         .put("pauses_ms", Pauses.summary(spans.faultNanos()))
-        .put("pauses", histogram(spans.faultNanos()))
-        .putTexts("broken", broken)
-        .putTexts("problems", faults.problems());
+        .put("pauses", histogram(spans.faultNanos()));
   }
 
   private static boolean isConsumed(KeelClient client, ConsumerGroupPlan groupPlan) {
@@ -171,7 +160,7 @@ final class LeaseGroups {
   }
 
   private void readDeadLetters(ReplicaAccess replica, Faults faults) {
-    for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.values()) {
+    for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.ALL) {
       try {
         replica.read(
             groupPlan.deadLetterTopic(), stored -> leases.dead(groupPlan.number(), stored));

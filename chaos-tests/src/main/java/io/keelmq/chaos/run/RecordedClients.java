@@ -1,8 +1,6 @@
 package io.keelmq.chaos.run;
 
 import io.grpc.StatusRuntimeException;
-import io.keelmq.bench.load.Pauses;
-import io.keelmq.chaos.checks.Event;
 import io.keelmq.chaos.checks.LogCatalog;
 import io.keelmq.chaos.checks.Stored;
 import io.keelmq.chaos.checks.Verdict;
@@ -12,6 +10,7 @@ import io.keelmq.chaos.faults.ReplicaDigests;
 import io.keelmq.chaos.workload.ConsumerProcesses;
 import io.keelmq.chaos.workload.History;
 import io.keelmq.chaos.workload.Lane;
+import io.keelmq.chaos.workload.PauseSpans;
 import io.keelmq.chaos.workload.Workload;
 import io.keelmq.client.KeelClient;
 import io.keelmq.local.LocalCluster;
@@ -21,9 +20,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -33,7 +30,7 @@ import java.util.stream.IntStream;
  * The {@link Workload} and the lease consumers of a plan. Their histories have queues and offsets,
  * and are compared with what every replica has stored. Owned by one thread.
  */
-final class RecordedClients implements Clients<ChaosResult> {
+public final class RecordedClients implements Clients<ChaosResult> {
 
   private final ChaosPlan plan;
   private final Optional<LeaseGroups> groups;
@@ -43,6 +40,7 @@ final class RecordedClients implements Clients<ChaosResult> {
   private KeelClient client;
   private History history;
   private Workload workload;
+  private PauseSpans spans;
   private ConsumerProcesses consumers;
 
   RecordedClients(ChaosPlan plan) {
@@ -56,7 +54,9 @@ final class RecordedClients implements Clients<ChaosResult> {
     Path folder = cluster.dir().resolve("logs");
     files.add(folder.resolve("history.bin"));
     history = History.create(files.get(0), System::nanoTime);
-    workload = new Workload(client, plan.lanes(), plan.workload(), history, plan.seed());
+    workload =
+        new Workload(
+            client, plan.lanes(), plan.workload(), history, plan.seed(), Workload.MUST_RETAIN);
     int places = plan.leases().map(ChaosPlan.Leases::processes).orElse(0);
     consumers =
         new ConsumerProcesses(cluster.endpoints(), folder, history, plan.seed().value(), places);
@@ -75,11 +75,11 @@ final class RecordedClients implements Clients<ChaosResult> {
     return workload.oks();
   }
 
-  History history() {
+  public History history() {
     return history;
   }
 
-  ConsumerProcesses consumers() {
+  public ConsumerProcesses consumers() {
     return consumers;
   }
 
@@ -90,10 +90,12 @@ final class RecordedClients implements Clients<ChaosResult> {
     drain(faults);
     // The run may have added or removed members.
     cluster.brokers().forEach(node -> replicas.add(new ReplicaAccess(node)));
+    spans = new PauseSpans(faults.moments());
+    History.replayAll(files, spans::event);
     var verdict =
         new Verdict(
             replicas.size(),
-            ledger -> groups.map(it -> it.checks(files, faults, ledger)).orElse(List.of()));
+            ledger -> groups.map(it -> it.checks(spans, ledger)).orElse(List.of()));
     History.replayAll(files, verdict::event);
     if (!new ReplicaDigests(replicas, plan.drainDeadline()).awaitSameIndex(verdict)) {
       faults.problem(
@@ -153,18 +155,7 @@ final class RecordedClients implements Clients<ChaosResult> {
     for (Lane lane : plan.lanes()) {
       var ends =
           replica.read(
-              lane.topic(),
-              stored ->
-                  to.accept(
-                      new Stored(
-                          stored.replica(),
-                          lane.queue(stored.queue()),
-                          stored.offset(),
-                          stored.intact(),
-                          stored.producer(),
-                          stored.key(),
-                          stored.seq(),
-                          stored.bodyHash())));
+              lane.topic(), stored -> to.accept(stored.inQueue(lane.queue(stored.queue()))));
       messages += ends.values().stream().mapToLong(Long::longValue).sum();
     }
     return messages;
@@ -197,33 +188,10 @@ final class RecordedClients implements Clients<ChaosResult> {
         plan,
         counts,
         faults.schedule(),
-        pauses(faults.moments()),
+        spans.pauses(),
         faults.problems(),
         broken,
         verdict.goneMessages(),
-        groups.map(it -> it.json(counts, consumers.ended(), faults, broken)));
-  }
-
-  /** Uses memory only for the sends in flight. */
-  private List<Pauses.Pause> pauses(List<Long> faults) {
-    record Send(int producer, long seq) {}
-    var pauses = new Pauses(faults);
-    Map<Send, Long> open = new HashMap<>();
-    history.replay(
-        event -> {
-          if (event instanceof Event.Invoke invoke) {
-            open.put(new Send(invoke.producer(), invoke.seq()), invoke.nanos());
-          } else if (event instanceof Event.Ok
-              || event instanceof Event.Held
-              || event instanceof Event.Fail
-              || event instanceof Event.Unknown) {
-            var end = (Event.OfSend) event;
-            Long invoked = open.remove(new Send(end.producer(), end.seq()));
-            if (event instanceof Event.Ok && invoked != null) {
-              pauses.ok(invoked, event.nanos());
-            }
-          }
-        });
-    return pauses.pauses();
+        groups.map(it -> it.json(consumers.ended(), faults)));
   }
 }

@@ -2,7 +2,6 @@ package io.keelmq.chaos.workload;
 
 import io.keelmq.chaos.checks.ConsumerGroupRules;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -11,58 +10,23 @@ import java.util.List;
  *
  * <p>Leases that are not renewed are short, so that they expire on late and missing
  * acknowledgements.
+ *
+ * @param renews whether its leases last as long as the consumer's stream
  */
-public enum ConsumerGroupPlan {
-  STEADY(0, "steady", Lane.PLAIN, false, true, 5_000),
-  HASTY(1, "hasty", Lane.PLAIN, false, false, 2_000),
-  ORDERLY(2, "orderly", Lane.ORDERED, true, false, 2_000),
-  PATIENT(3, "patient", Lane.ORDERED, true, true, 5_000),
-  PUNCTUAL(4, "punctual", Lane.TIMERS, false, true, 5_000),
-  TRADERS(5, "traders", Lane.DEALS, false, true, 5_000);
+public record ConsumerGroupPlan(
+    int number, String group, Lane lane, boolean fifo, boolean renews, long invisibleMillis) {
+
+  public static final List<ConsumerGroupPlan> ALL =
+      List.of(
+          new ConsumerGroupPlan(0, "steady", Lane.PLAIN, false, true, 5_000),
+          new ConsumerGroupPlan(1, "hasty", Lane.PLAIN, false, false, 2_000),
+          new ConsumerGroupPlan(2, "orderly", Lane.ORDERED, true, false, 2_000),
+          new ConsumerGroupPlan(3, "patient", Lane.ORDERED, true, true, 5_000),
+          new ConsumerGroupPlan(4, "punctual", Lane.TIMERS, false, true, 5_000),
+          new ConsumerGroupPlan(5, "traders", Lane.DEALS, false, true, 5_000));
 
   public static final int MAX_ATTEMPTS = 6;
   static final int MAX_IN_FLIGHT = 64;
-
-  private final int number;
-  private final String group;
-
-  @SuppressWarnings("ImmutableEnumChecker") // A record of numbers, a text and an enum.
-  private final Lane lane;
-
-  private final boolean fifo;
-  private final boolean renews;
-  private final long invisibleMillis;
-
-  ConsumerGroupPlan(
-      int number, String group, Lane lane, boolean fifo, boolean renews, long invisibleMillis) {
-    this.number = number;
-    this.group = group;
-    this.lane = lane;
-    this.fifo = fifo;
-    this.renews = renews;
-    this.invisibleMillis = invisibleMillis;
-  }
-
-  public int number() {
-    return number;
-  }
-
-  public String group() {
-    return group;
-  }
-
-  public Lane lane() {
-    return lane;
-  }
-
-  public boolean fifo() {
-    return fifo;
-  }
-
-  /** Whether its leases last as long as the consumer's stream. */
-  boolean renews() {
-    return renews;
-  }
 
   Duration invisible() {
     return Duration.ofMillis(invisibleMillis);
@@ -85,6 +49,6 @@ public enum ConsumerGroupPlan {
   }
 
   public static List<ConsumerGroupRules> allRules() {
-    return Arrays.stream(values()).map(ConsumerGroupPlan::rules).toList();
+    return ALL.stream().map(ConsumerGroupPlan::rules).toList();
   }
 }

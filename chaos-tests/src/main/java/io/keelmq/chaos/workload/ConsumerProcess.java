@@ -58,7 +58,7 @@ public final class ConsumerProcess implements Callable<Integer> {
         var client = KeelClient.connect(endpoints);
         var commands =
             new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
-      for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.values()) {
+      for (ConsumerGroupPlan groupPlan : ConsumerGroupPlan.ALL) {
         int number = firstNumber + groupPlan.number();
         var random = new Seed(seed).random(number);
         members.add(new RecordedConsumer(number, groupPlan, client, history, random, later));

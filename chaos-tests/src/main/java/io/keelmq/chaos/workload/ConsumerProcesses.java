@@ -1,18 +1,15 @@
 package io.keelmq.chaos.workload;
 
 import io.keelmq.chaos.checks.Event;
+import io.keelmq.local.ChildProcess;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.Waiting;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The lease consumer processes of a run. There is a fixed number of slots; in each, one process
@@ -36,7 +33,7 @@ public final class ConsumerProcesses implements AutoCloseable {
   private int started;
   private int ended;
 
-  private record Running(int firstNumber, Process process, Path output) {}
+  private record Running(int firstNumber, ChildProcess process) {}
 
   /**
    * @param history the run's own, which records kills
@@ -68,7 +65,7 @@ public final class ConsumerProcesses implements AutoCloseable {
   }
 
   public void start(int place) {
-    int firstNumber = started++ * ConsumerGroupPlan.values().length;
+    int firstNumber = started++ * ConsumerGroupPlan.ALL.size();
     Path historyFile = folder.resolve("history-consumers-" + started + ".bin");
     Path output = folder.resolve("consumers-" + started + ".out");
     var options = new ArrayList<>(Distribution.QUICK_START);
@@ -84,30 +81,21 @@ public final class ConsumerProcesses implements AutoCloseable {
             Integer.toString(firstNumber),
             "--seed",
             Long.toString(seed)));
-    try {
-      Process process =
-          new ProcessBuilder(command)
-              .redirectOutput(output.toFile())
-              .redirectError(ProcessBuilder.Redirect.appendTo(output.toFile()))
-              .start();
-      places[place] = new Running(firstNumber, process, output);
-      boolean writes =
-          Waiting.until(DEADLINE, () -> !process.isAlive() || Files.exists(historyFile));
-      if (!writes || !process.isAlive()) {
-        throw new ClusterFailure("consumers do not start: " + text(places[place]));
-      }
-      histories.add(historyFile);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    var process = ChildProcess.start(new ProcessBuilder(command), output);
+    places[place] = new Running(firstNumber, process);
+    boolean writes = Waiting.until(DEADLINE, () -> !process.isAlive() || Files.exists(historyFile));
+    if (!writes || !process.isAlive()) {
+      throw new ClusterFailure("consumers do not start: " + process.log());
     }
+    histories.add(historyFile);
   }
 
   /** Waits until all consumers of all processes are open. */
   public void awaitOpen(Duration deadline) {
     for (Running running : places) {
-      if (!Waiting.until(deadline, () -> text(running).contains(ConsumerProcess.OPEN))) {
+      if (!Waiting.until(deadline, () -> running.process().log().contains(ConsumerProcess.OPEN))) {
         throw new ClusterFailure(
-            ClusterFailure.Kind.UNAVAILABLE, "consumers do not open: " + text(running));
+            ClusterFailure.Kind.UNAVAILABLE, "consumers do not open: " + running.process().log());
       }
     }
   }
@@ -115,11 +103,10 @@ public final class ConsumerProcesses implements AutoCloseable {
   /** Sends SIGKILL; returns when the process has ended. */
   public void kill(int place) {
     Running running = places[place];
-    running.process().destroyForcibly();
-    awaitEnd(running);
+    running.process().kill();
     ended++;
     // Recorded after its last event; its streams also break at this moment.
-    for (int i = 0; i < ConsumerGroupPlan.values().length; i++) {
+    for (int i = 0; i < ConsumerGroupPlan.ALL.size(); i++) {
       int number = running.firstNumber() + i;
       history.add(now -> new Event.Leaves(number, false, now));
     }
@@ -129,10 +116,13 @@ public final class ConsumerProcesses implements AutoCloseable {
   public void close(int place) {
     Running running = places[place];
     sendLine(running, "close");
-    awaitEnd(running);
+    if (!running.process().awaitEnd(DEADLINE)) {
+      troubles.add("consumers do not end: " + running.process().log());
+    }
     ended++;
-    if (running.process().exitValue() != 0) {
-      troubles.add("consumers ended with " + running.process().exitValue() + ": " + text(running));
+    if (running.process().exitCode() != 0) {
+      troubles.add(
+          "consumers ended with " + running.process().exitCode() + ": " + running.process().log());
     }
   }
 
@@ -149,40 +139,16 @@ public final class ConsumerProcesses implements AutoCloseable {
       if (places[place] != null && places[place].process().isAlive()) {
         close(place);
       }
-      if (places[place] != null && text(places[place]).contains(" ended with ")) {
-        troubles.add(text(places[place]));
+      if (places[place] != null && places[place].process().log().contains(" ended with ")) {
+        troubles.add(places[place].process().log());
       }
       places[place] = null;
     }
   }
 
   private void sendLine(Running running, String line) {
-    try {
-      var input = running.process().getOutputStream();
-      input.write((line + "\n").getBytes(StandardCharsets.UTF_8));
-      input.flush();
-    } catch (IOException e) {
-      troubles.add("consumers have ended: " + e + ": " + text(running));
-    }
-  }
-
-  private void awaitEnd(Running running) {
-    try {
-      if (!running.process().waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS)) {
-        troubles.add("consumers do not end: " + text(running));
-        // Waits, because the exit code is available only after the end.
-        running.process().destroyForcibly().waitFor();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private static String text(Running running) {
-    try {
-      return Files.readString(running.output());
-    } catch (IOException e) {
-      return e.toString();
+    if (!running.process().send(line)) {
+      troubles.add("consumers have ended: " + running.process().log());
     }
   }
 }

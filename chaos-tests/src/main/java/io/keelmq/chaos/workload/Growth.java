@@ -9,11 +9,9 @@ import io.keelmq.client.Reader;
 import io.keelmq.client.Verdict;
 import io.keelmq.common.Json;
 import io.keelmq.local.Distribution;
+import io.keelmq.local.SystemCommand;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.Spread;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -54,7 +52,6 @@ public final class Growth {
   /** In the order of their first delivery. */
   private final Set<Integer> consumed = Collections.synchronizedSet(new LinkedHashSet<>());
 
-  private final List<Json> oldCommands = new ArrayList<>();
   private final Json json = new Json();
   private volatile boolean stopped;
 
@@ -87,7 +84,6 @@ public final class Growth {
       judge(faults, client);
     }
     useOldCommandLine(faults);
-    json.putObjects("old_command_line", oldCommands);
   }
 
   public Json json() {
@@ -214,23 +210,16 @@ public final class Growth {
     runOld(faults, "cluster status", "g0");
   }
 
-  /** Runs the command line of the old release, whose calls have time limits of their own. */
+  /** Runs the command line of the old release, which must succeed and print the expected text. */
   private void runOld(Faults faults, String arguments, String expected) {
     var command = new ArrayList<>(List.of(old.home().resolve("bin/keelmq").toString()));
     command.addAll(List.of("--endpoints", faults.cluster().endpoints()));
     command.addAll(List.of(arguments.split(" ", -1)));
-    try {
-      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      var output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      int exitCode = process.onExit().join().exitValue();
-      oldCommands.add(new Json().put("command", arguments).put("exit_code", exitCode));
-      if (exitCode != 0 || !output.contains(expected)) {
-        throw new IllegalStateException(
-            "`keelmq %s` of the old release ended with %d, expected 0 and \"%s\": %s"
-                .formatted(arguments, exitCode, expected, output));
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    String output = SystemCommand.output(command, WITHIN);
+    if (!output.contains(expected)) {
+      throw new IllegalStateException(
+          "`keelmq %s` of the old release did not print \"%s\": %s"
+              .formatted(arguments, expected, output));
     }
   }
 }

@@ -57,26 +57,6 @@ public final class History implements AutoCloseable {
     return new History(file, nanoClock, Files.newOutputStream(file));
   }
 
-  void invoke(int producer, int key, long seq) {
-    add(now -> new Event.Invoke(producer, key, seq, now));
-  }
-
-  void ok(int producer, long seq, int queue, long offset) {
-    add(now -> new Event.Ok(producer, seq, queue, offset, now));
-  }
-
-  void fail(int producer, long seq) {
-    add(now -> new Event.Fail(producer, seq, now));
-  }
-
-  void unknown(int producer, long seq) {
-    add(now -> new Event.Unknown(producer, seq, now));
-  }
-
-  void delivered(int producer, int key, long seq, int queue, long offset) {
-    add(now -> new Event.Delivered(producer, key, seq, queue, offset, now));
-  }
-
   /**
    * Records an event that happens now.
    *
@@ -96,8 +76,8 @@ public final class History implements AutoCloseable {
     }
   }
 
-  /** Reads the events so far, in order, while more are written. */
-  public void replaySoFar(Consumer<Event> to) {
+  /** Reads the events so far, in order, also while more are written. */
+  public void replay(Consumer<Event> to) {
     synchronized (this) {
       try {
         if (!closed) {
@@ -107,7 +87,7 @@ public final class History implements AutoCloseable {
         throw new UncheckedIOException("cannot write " + file, e);
       }
     }
-    replay(to);
+    replayAll(List.of(file), to);
   }
 
   /** Stops recording: a send that ends later has no end in the history. Idempotent. */
@@ -125,11 +105,6 @@ public final class History implements AutoCloseable {
   @Override
   public void close() {
     seal();
-  }
-
-  /** Reads the events of a sealed history, in order. */
-  public void replay(Consumer<Event> to) {
-    replayAll(List.of(file), to);
   }
 
   /**

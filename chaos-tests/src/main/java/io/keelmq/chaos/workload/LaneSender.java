@@ -38,7 +38,21 @@ final class LaneSender {
   private static final int MAX_DELAY_MILLIS = 6_000;
   private static final Duration FIRST_CHECK = Duration.ofSeconds(1);
 
+  /** The counts of all producers of a lane. Thread-safe. */
+  static final class Counts {
+    final AtomicLong oks = new AtomicLong();
+    final AtomicLong fails = new AtomicLong();
+    final AtomicLong republishedBatches = new AtomicLong();
+
+    /** The messages that a reader of the topic must receive eventually. */
+    final AtomicLong owed = new AtomicLong();
+
+    /** The decisions that are unanswered or still to be made. */
+    final AtomicLong open = new AtomicLong();
+  }
+
   private final Lane lane;
+  private final Counts counts;
   private final int number;
   private final WorkloadOptions options;
   private final KeelClient client;
@@ -46,15 +60,11 @@ final class LaneSender {
   private final Random random;
   private final ScheduledExecutorService later;
   private final Semaphore inFlight;
-  private final AtomicLong fails = new AtomicLong();
-  private final AtomicLong oks = new AtomicLong();
-  private final AtomicLong owed = new AtomicLong();
-  private final AtomicLong open = new AtomicLong();
-  private volatile long republishedBatches;
   private volatile boolean sending = true;
 
   LaneSender(
       Lane lane,
+      Counts counts,
       int number,
       WorkloadOptions options,
       KeelClient client,
@@ -62,6 +72,7 @@ final class LaneSender {
       Random random,
       ScheduledExecutorService later) {
     this.lane = lane;
+    this.counts = counts;
     this.number = number;
     this.options = options;
     this.inFlight = new Semaphore(options.maxInFlight());
@@ -69,33 +80,6 @@ final class LaneSender {
     this.history = history;
     this.random = random;
     this.later = later;
-  }
-
-  Lane lane() {
-    return lane;
-  }
-
-  /** The number of acknowledged sends. */
-  public long oks() {
-    return oks.get();
-  }
-
-  /** The number of messages that a reader of the topic must receive eventually. */
-  long owed() {
-    return owed.get();
-  }
-
-  /** The number of decisions that are unanswered or still to be made. */
-  long openDecisions() {
-    return open.get();
-  }
-
-  long fails() {
-    return fails.get();
-  }
-
-  long republishedBatches() {
-    return republishedBatches;
   }
 
   void stop() {
@@ -122,9 +106,9 @@ final class LaneSender {
         send(producer, seq);
       }
       producer.flush(options.deliveryTimeout());
-      republishedBatches = producer.stats().republishedBatches();
+      counts.republishedBatches.addAndGet(producer.stats().republishedBatches());
       // The producer answers check-backs until everything is decided.
-      while (open.get() > 0 && !Thread.interrupted()) {
+      while (counts.open.get() > 0 && !Thread.interrupted()) {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
       }
     } catch (InterruptedException e) {
@@ -151,7 +135,7 @@ final class LaneSender {
     } else {
       message.firstCheck(FIRST_CHECK);
     }
-    history.invoke(number, key, seq);
+    history.add(now -> new Event.Invoke(number, key, seq, now));
     if (lane.isPending()) {
       long due = dueMillis;
       history.add(now -> new Event.Waits(number, seq, due, now));
@@ -181,29 +165,30 @@ final class LaneSender {
       if (receipt.isHeld()) {
         history.add(now -> new Event.Held(number, seq, now));
       } else {
-        history.ok(number, seq, lane.queue(receipt.queue()), receipt.offset());
+        history.add(
+            now -> new Event.Ok(number, seq, lane.queue(receipt.queue()), receipt.offset(), now));
       }
-      oks.incrementAndGet();
+      counts.oks.incrementAndGet();
       // Half messages are counted when they are committed.
-      owed.addAndGet(lane.type() == TopicType.TRANSACTION ? 0 : 1);
+      counts.owed.addAndGet(lane.type() == TopicType.TRANSACTION ? 0 : 1);
     } else if (isDefinite(failure)) {
-      history.fail(number, seq);
-      fails.incrementAndGet();
+      history.add(now -> new Event.Fail(number, seq, now));
+      counts.fails.incrementAndGet();
     } else {
-      history.unknown(number, seq);
+      history.add(now -> new Event.Unknown(number, seq, now));
     }
   }
 
   private void decideLater(
       Producer producer, long seq, Receipt receipt, int chance, int delayMillis) {
     if (lane.type() == TopicType.DELAY && chance < 15) {
-      open.incrementAndGet();
+      counts.open.incrementAndGet();
       later.schedule(
           () -> decide(seq, Decision.RECALL, () -> producer.recall(receipt)),
           delayMillis,
           TimeUnit.MILLISECONDS);
     } else if (lane.type() == TopicType.TRANSACTION && chance < 85) {
-      open.incrementAndGet();
+      counts.open.incrementAndGet();
       later.schedule(
           () -> {
             if (commits(seq)) {
@@ -231,11 +216,11 @@ final class LaneSender {
               failure == null ? Outcome.OK : isDefinite(failure) ? Outcome.FAIL : Outcome.UNKNOWN;
           history.add(now -> new Event.Decided(number, seq, decision, outcome, now));
           if (decision == Decision.COMMIT && outcome == Outcome.OK) {
-            owed.incrementAndGet();
+            counts.owed.incrementAndGet();
           } else if (decision == Decision.RECALL && outcome != Outcome.FAIL) {
-            owed.decrementAndGet();
+            counts.owed.decrementAndGet();
           }
-          open.decrementAndGet();
+          counts.open.decrementAndGet();
         });
   }
 

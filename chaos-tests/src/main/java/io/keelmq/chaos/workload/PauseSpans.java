@@ -1,5 +1,6 @@
 package io.keelmq.chaos.workload;
 
+import io.keelmq.bench.load.Pauses;
 import io.keelmq.chaos.checks.Event;
 import io.keelmq.chaos.checks.Timeline.Span;
 import java.util.ArrayList;
@@ -31,6 +32,7 @@ public final class PauseSpans {
   private final Map<Settlement, Long> settling = new HashMap<>();
   private final List<Span> ofFaults = new ArrayList<>();
   private final List<Span> slow = new ArrayList<>();
+  private final Pauses pauses;
   private int nextFault;
 
   /**
@@ -38,6 +40,7 @@ public final class PauseSpans {
    */
   public PauseSpans(List<Long> faults) {
     this.faults = List.copyOf(faults);
+    this.pauses = new Pauses(faults);
   }
 
   public void event(Event event) {
@@ -55,6 +58,7 @@ public final class PauseSpans {
           ok(invoked, event.nanos());
         }
         if (event instanceof Event.Ok) {
+          pauses.ok(invoked, event.nanos());
           unread.put(new Send(end.producer(), end.seq()), event.nanos());
         }
       }
@@ -84,6 +88,11 @@ public final class PauseSpans {
     }
     all.addAll(slow);
     return all;
+  }
+
+  /** How long the acknowledgements paused around each fault. */
+  public List<Pauses.Pause> pauses() {
+    return pauses.pauses();
   }
 
   /** From each fault to the first acknowledgement of a later send. */

@@ -1,5 +1,6 @@
 package io.keelmq.chaos.workload;
 
+import io.keelmq.chaos.checks.Event;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.Reader;
 import io.keelmq.client.Unavailable;
@@ -55,12 +56,15 @@ final class TopicReader {
   private void record(ReadMessage message) {
     // An unknown body is recorded with producer -1, which never sends anything.
     Payload payload = Payload.decode(message.bodyBytes()).orElse(new Payload(-1, 0, 0));
-    history.delivered(
-        payload.producer(),
-        payload.key(),
-        payload.seq(),
-        queues.applyAsInt(message.queue()),
-        message.offset());
+    history.add(
+        now ->
+            new Event.Delivered(
+                payload.producer(),
+                payload.key(),
+                payload.seq(),
+                queues.applyAsInt(message.queue()),
+                message.offset(),
+                now));
     delivered.incrementAndGet();
   }
 }

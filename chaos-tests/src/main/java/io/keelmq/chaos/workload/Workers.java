@@ -1,5 +1,6 @@
 package io.keelmq.chaos.workload;
 
+import io.keelmq.common.Daemons;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -14,7 +15,7 @@ final class Workers {
 
   Thread start(String name, Runnable work) {
     var thread =
-        new Thread(
+        Daemons.thread(
             () -> {
               try {
                 work.run();
@@ -23,7 +24,7 @@ final class Workers {
               }
             },
             name);
-    thread.setDaemon(true);
+
     thread.start();
     return thread;
   }

@@ -4,6 +4,7 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.local.Seed;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,37 +18,24 @@ import java.util.function.Consumer;
  */
 public final class Workload implements AutoCloseable {
 
+  /** For topics from which retention must delete nothing. */
+  public static final Consumer<MessagesTrimmed> MUST_RETAIN =
+      lost -> {
+        throw lost;
+      };
+
   private final List<LaneSender> senders = new ArrayList<>();
+  private final Map<Lane, LaneSender.Counts> counts = new HashMap<>();
   private final Map<Lane, TopicReader> readers = new LinkedHashMap<>();
   private final List<Thread> senderThreads = new ArrayList<>();
   private final List<Thread> readerThreads = new ArrayList<>();
   private final Workers workers = new Workers();
   private final ScheduledExecutorService later = Executors.newScheduledThreadPool(1);
 
-  public Workload(
-      KeelClient client, String topic, WorkloadOptions options, History history, Seed seed) {
-    this(client, topic, options, history, seed, Workload::mustRetain);
-  }
-
   /**
-   * @param onTrimmed receives the ranges that retention deleted before the reader reached them
+   * @param onTrimmed receives the ranges that retention deleted before a reader reached them
    */
   public Workload(
-      KeelClient client,
-      String topic,
-      WorkloadOptions options,
-      History history,
-      Seed seed,
-      Consumer<MessagesTrimmed> onTrimmed) {
-    this(client, Lane.only(topic, options.queues()), options, history, seed, onTrimmed);
-  }
-
-  public Workload(
-      KeelClient client, List<Lane> lanes, WorkloadOptions options, History history, Seed seed) {
-    this(client, lanes, options, history, seed, Workload::mustRetain);
-  }
-
-  private Workload(
       KeelClient client,
       List<Lane> lanes,
       WorkloadOptions options,
@@ -55,10 +43,19 @@ public final class Workload implements AutoCloseable {
       Seed seed,
       Consumer<MessagesTrimmed> onTrimmed) {
     for (Lane lane : lanes) {
+      counts.put(lane, new LaneSender.Counts());
       for (int i = 0; i < options.producers(); i++) {
         int number = lane.producer() + i;
         senders.add(
-            new LaneSender(lane, number, options, client, history, seed.random(number), later));
+            new LaneSender(
+                lane,
+                counts.get(lane),
+                number,
+                options,
+                client,
+                history,
+                seed.random(number),
+                later));
       }
       var reader = client.reader(lane.topic()).onTrimmed(onTrimmed);
       readers.put(lane, new TopicReader(reader, lane::queue, history));
@@ -73,15 +70,15 @@ public final class Workload implements AutoCloseable {
   }
 
   public long oks() {
-    return senders.stream().mapToLong(LaneSender::oks).sum();
+    return counts.values().stream().mapToLong(lane -> lane.oks.get()).sum();
   }
 
   public long fails() {
-    return senders.stream().mapToLong(LaneSender::fails).sum();
+    return counts.values().stream().mapToLong(lane -> lane.fails.get()).sum();
   }
 
   public long republishedBatches() {
-    return senders.stream().mapToLong(LaneSender::republishedBatches).sum();
+    return counts.values().stream().mapToLong(lane -> lane.republishedBatches.get()).sum();
   }
 
   public long delivered() {
@@ -93,9 +90,8 @@ public final class Workload implements AutoCloseable {
     var unread = new ArrayList<String>();
     readers.forEach(
         (lane, reader) -> {
-          var own = senders.stream().filter(sender -> sender.lane().equals(lane)).toList();
-          long owed = own.stream().mapToLong(LaneSender::owed).sum();
-          long open = own.stream().mapToLong(LaneSender::openDecisions).sum();
+          long owed = counts.get(lane).owed.get();
+          long open = counts.get(lane).open.get();
           if (reader.delivered() < owed) {
             unread.add(
                 "the reader got %d messages of at least %d from %s, with %d decisions open"
@@ -122,9 +118,5 @@ public final class Workload implements AutoCloseable {
     readers.values().forEach(TopicReader::stop);
     readerThreads.forEach(workers::join);
     later.shutdownNow();
-  }
-
-  private static void mustRetain(MessagesTrimmed lost) {
-    throw lost;
   }
 }

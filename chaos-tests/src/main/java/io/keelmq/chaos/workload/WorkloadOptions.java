@@ -24,13 +24,8 @@ public record WorkloadOptions(
   public WorkloadOptions {
     if (minBodyBytes < Payload.MIN_BYTES || maxBodyBytes < minBodyBytes) {
       throw new IllegalArgumentException(
-          "bodies of "
-              + minBodyBytes
-              + " to "
-              + maxBodyBytes
-              + " bytes: at least "
-              + Payload.MIN_BYTES
-              + " are needed");
+          "bodies of %d to %d bytes: at least %d are needed"
+              .formatted(minBodyBytes, maxBodyBytes, Payload.MIN_BYTES));
     }
   }
 

@@ -60,9 +60,9 @@ class ConsumeChaosTest {
 
     ChaosResult result =
         new ChaosRun(options, plan)
-            .runWithConsumers(
-                (faults, consumers) -> {
-                  var nemesis = new Nemesis(faults, consumers);
+            .runWithClients(
+                (faults, clients) -> {
+                  var nemesis = new Nemesis(faults, clients.consumers());
                   Runnable[] each = {
                     nemesis::killConsumers,
                     nemesis::killLeader,

@@ -8,7 +8,6 @@ import io.keelmq.chaos.faults.MemberChange;
 import io.keelmq.chaos.run.ChaosPlan;
 import io.keelmq.chaos.run.ChaosResult;
 import io.keelmq.chaos.run.ChaosRun;
-import io.keelmq.client.KeelClient;
 import io.keelmq.local.Seed;
 import io.keelmq.testing.Seeds;
 import java.nio.file.Path;
@@ -40,12 +39,11 @@ class MemberKillsTest {
             .run(
                 faults -> {
                   MemberKills.killTwo(faults);
-                  try (var client = KeelClient.connect(faults.cluster().endpoints())) {
-                    var outcome =
-                        new MemberRound(faults, client.admin())
-                            .run(MemberChange.Kind.REPLACE, MemberRound.Victim.LEADER);
-                    assertEquals("", outcome.flaw());
-                  }
+
+                  var outcome =
+                      new MemberRound(faults)
+                          .run(MemberChange.Kind.REPLACE, MemberRound.Victim.LEADER);
+                  assertEquals("", outcome.flaw());
                 });
 
     System.out.println(result.text());

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.keelmq.chaos.faults.LoopDisk;
-import io.keelmq.chaos.power.PowerCut;
+import io.keelmq.chaos.faults.PowerCut;
 import io.keelmq.chaos.power.PowerPlan;
 import io.keelmq.chaos.power.PowerPlan.Kind;
 import io.keelmq.chaos.power.PowerPlan.Moment;

@@ -40,7 +40,7 @@ class PowerTallyTest {
   void countsTornDisks() {
     var tally = new PowerTally(new Seed(1));
     var plan = new ChaosPlan("power-loss", new Seed(1), WORKLOAD, 0, 0);
-    var torn = round(Moment.ADOPT, true, Failpoint.ADOPT_LINKED).withTorn(List.of("n1", "n2"));
+    var torn = round(Moment.ADOPT, true, Failpoint.ADOPT_LINKED, "n1", "n2");
 
     tally.add(new PowerLossRun.Outcome(ChaosResult.none(plan, "not asked"), List.of(torn)));
 
@@ -48,9 +48,10 @@ class PowerTallyTest {
     assertTrue(json.contains("\"torn_disks\":2"), json);
   }
 
-  private static PowerRound round(Moment moment, boolean seen, Failpoint failpoint) {
+  private static PowerRound round(
+      Moment moment, boolean seen, Failpoint failpoint, String... torn) {
     var onDisk = new DurableCopies.Count(10, 0, 0, List.of());
     return new PowerRound(
-        1, List.of(), moment, seen, Optional.of(failpoint), 5, onDisk, 1, List.of());
+        1, List.of(), moment, seen, Optional.of(failpoint), 5, onDisk, List.of(torn));
   }
 }

@@ -67,7 +67,7 @@ class UpgradeRoundsTest {
             "upgrade-" + Long.toString(System.currentTimeMillis(), 36));
 
     ChaosResult result =
-        UpgradeRounds.upgrade(UpgradeRounds.releases(from), dir, plan, grow).result();
+        UpgradeRounds.upgrade(UpgradeRounds.releases(from), dir, plan, grow, figures -> {});
 
     System.out.println(result.text());
     assertTrue(result.holds(), result::text);

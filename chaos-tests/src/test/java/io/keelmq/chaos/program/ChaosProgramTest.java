@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.keelmq.local.ChildProcess;
 import io.keelmq.local.Sandbox;
 import io.keelmq.local.SystemCommand;
 import io.keelmq.local.Waiting;
@@ -70,7 +71,7 @@ class ChaosProgramTest {
                 process -> namespace(process).ifPresent(name -> namespaces.put(process, name)));
       }
     } finally {
-      Processes.kill(chaos);
+      ChildProcess.kill(chaos);
     }
 
     String output = Files.readString(log);

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import io.keelmq.chaos.run.Fault;
+import io.keelmq.chaos.checks.Event;
+import io.keelmq.chaos.faults.Fault;
 import io.keelmq.chaos.workload.History;
 import io.keelmq.common.Json;
-import io.keelmq.sdk.SdkHistory;
 import io.keelmq.sdk.SdkVerdict.Outage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,23 +27,24 @@ import org.junit.jupiter.api.io.TempDir;
 /** Goal: the figures of a history are exact, and the report shows them and any text safely. */
 class ChaosReportTest {
 
-  @AutoClose private History file;
-  private SdkHistory history;
+  @AutoClose private History history;
 
   @BeforeEach
   void open(@TempDir Path folder) throws IOException {
-    file = History.create(folder.resolve("history.bin"), () -> 0);
-    history = new SdkHistory(file);
+    history = History.create(folder.resolve("history.bin"), () -> 0);
+  }
+
+  private void line(String line) {
+    history.add(now -> Event.ofLine(line, now));
   }
 
   private void send(String lane, String key, long endMillis, String outcome) {
-    history.line("call\tsend-" + lane + "\t" + key + "\t" + (endMillis - 10) + "\t10\t" + outcome);
+    line("call\tsend-" + lane + "\t" + key + "\t" + (endMillis - 10) + "\t10\t" + outcome);
   }
 
   private void pass(String lane, String key, long sentMillis, long gotMillis) {
     send(lane, key, sentMillis, "ok");
-    history.line(
-        "got\t" + (lane.equals("fifo") ? "simple" : "push") + "\t" + key + "\t" + gotMillis);
+    line("got\t" + (lane.equals("fifo") ? "simple" : "push") + "\t" + key + "\t" + gotMillis);
   }
 
   private static Episode episode(Fault fault, long electionMillis, long endedMillis) {

@@ -3,7 +3,7 @@ package io.keelmq.chaos.report;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.chaos.run.Fault;
+import io.keelmq.chaos.faults.Fault;
 import io.keelmq.sdk.SdkVerdict.Outage;
 import java.util.Map;
 import java.util.Optional;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.chaos.faults.Fault;
 import io.keelmq.local.ClusterFailure;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -34,13 +34,13 @@ class HistoryTest {
     var events = new ArrayList<Event>();
 
     try (var history = History.create(dir.resolve("history"), nanos::incrementAndGet)) {
-      history.invoke(1, 2, 3);
-      history.ok(1, 3, 4, 5);
-      history.fail(6, 7);
-      history.unknown(8, 9);
-      history.delivered(1, 2, 3, 4, 5);
+      history.add(now -> new Event.Invoke(1, 2, 3, now));
+      history.add(now -> new Event.Ok(1, 3, 4, 5, now));
+      history.add(now -> new Event.Fail(6, 7, now));
+      history.add(now -> new Event.Unknown(8, 9, now));
+      history.add(now -> new Event.Delivered(1, 2, 3, 4, 5, now));
       history.seal();
-      history.unknown(10, 11);
+      history.add(now -> new Event.Unknown(10, 11, now));
       history.replay(events::add);
     }
 
@@ -60,9 +60,9 @@ class HistoryTest {
     var all = new ArrayList<Event>();
 
     try (var history = History.create(dir.resolve("history"), nanos::incrementAndGet)) {
-      history.invoke(1, 2, 3);
-      history.replaySoFar(soFar::add);
-      history.unknown(1, 3);
+      history.add(now -> new Event.Invoke(1, 2, 3, now));
+      history.replay(soFar::add);
+      history.add(now -> new Event.Unknown(1, 3, now));
       history.seal();
       history.replay(all::add);
     }
@@ -113,8 +113,8 @@ class HistoryTest {
   void skipsTheIncompleteEventOfAKilledProcess() throws IOException {
     Path file = dir.resolve("history");
     try (var history = History.createUnbuffered(file, nanos::incrementAndGet)) {
-      history.fail(1, 2);
-      history.invoke(1, 2, 3);
+      history.add(now -> new Event.Fail(1, 2, now));
+      history.add(now -> new Event.Invoke(1, 2, 3, now));
     }
     byte[] whole = Files.readAllBytes(file);
     Files.write(file, Arrays.copyOf(whole, whole.length - 1));
@@ -129,9 +129,10 @@ class HistoryTest {
   void checksManySendsInBoundedMemory() throws IOException {
     int sends = Seeds.rounds(200_000, 1_000_000);
     try (var history = History.create(dir.resolve("history"), nanos::incrementAndGet)) {
-      for (int seq = 0; seq < sends; seq++) {
-        history.invoke(0, seq % 8, seq);
-        history.ok(0, seq, seq % 4, seq / 4);
+      for (int i = 0; i < sends; i++) {
+        int seq = i;
+        history.add(now -> new Event.Invoke(0, seq % 8, seq, now));
+        history.add(now -> new Event.Ok(0, seq, seq % 4, seq / 4, now));
       }
       history.seal();
       var verdict = new Verdict(3);

@@ -17,7 +17,7 @@ class DemoTallyTest {
     tally.acked(2, 5);
     tally.killed(0);
 
-    assertEquals(List.of(), DemoReport.Group.of(tally, 2, true).problems());
+    assertEquals(List.of(), new DemoReport.Group(tally, 2, true).problems());
   }
 
   @Test
@@ -32,7 +32,7 @@ class DemoTallyTest {
     assertEquals(1, tally.againAfterKill());
     assertEquals(0, tally.againOtherwise());
     assertEquals(0, tally.open());
-    assertEquals(List.of(), DemoReport.Group.of(tally, 2, true).problems());
+    assertEquals(List.of(), new DemoReport.Group(tally, 2, true).problems());
   }
 
   @Test
@@ -49,7 +49,7 @@ class DemoTallyTest {
 
     tally.acked(1, 6);
     assertEquals(0, tally.open());
-    assertEquals(List.of(), DemoReport.Group.of(tally, 2, true).problems());
+    assertEquals(List.of(), new DemoReport.Group(tally, 2, true).problems());
   }
 
   @Test
@@ -58,8 +58,8 @@ class DemoTallyTest {
     tally.took(1, 1, 5);
 
     assertEquals(1, tally.open());
-    assertEquals(1, DemoReport.Group.of(tally, 1, true).lost());
-    assertEquals(1, DemoReport.Group.of(tally, 1, true).problems().size());
+    assertEquals(1, new DemoReport.Group(tally, 1, true).lost());
+    assertEquals(1, new DemoReport.Group(tally, 1, true).problems().size());
   }
 
   @Test
@@ -68,7 +68,7 @@ class DemoTallyTest {
     tally.took(1, 1, 5);
     tally.acked(1, 5);
 
-    assertEquals(1, DemoReport.Group.of(tally, 1, false).problems().size());
+    assertEquals(1, new DemoReport.Group(tally, 1, false).problems().size());
   }
 
   @Test
@@ -79,7 +79,7 @@ class DemoTallyTest {
     tally.took(2, 1, 5);
 
     assertEquals(1, tally.againAfterAck());
-    assertEquals(1, DemoReport.Group.of(tally, 1, true).problems().size());
+    assertEquals(1, new DemoReport.Group(tally, 1, true).problems().size());
   }
 
   @Test
@@ -87,6 +87,6 @@ class DemoTallyTest {
     tally.took(1, 1, 5);
     tally.acked(1, 5);
 
-    assertEquals(1, DemoReport.Group.of(tally, 1, true).problems().size());
+    assertEquals(1, new DemoReport.Group(tally, 1, true).problems().size());
   }
 }

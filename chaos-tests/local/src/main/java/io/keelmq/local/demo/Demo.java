@@ -5,10 +5,9 @@ import io.keelmq.local.ClusterCommand;
 import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
-import io.keelmq.local.KillOnExit;
+import io.keelmq.local.ExitHook;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.LocalProgram;
-import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,10 +71,9 @@ public final class Demo implements Callable<Integer> {
     DemoText text = DemoText.ofThisJdk(lines);
     say("text: %s, %,d lines", text.source(), text.lines());
     Path folder = Files.createTempDirectory("keelmq-demo-");
-    var options =
-        new ClusterOptions(folder, distribution, new PortPlan.Free(Seed.fresh().random()));
+    var options = ClusterOptions.onFreePorts(folder, Seed.fresh());
     LocalCluster cluster = LocalCluster.create(options, new ClientBootstrap());
-    var guard = new KillOnExit(cluster, () -> ClusterFolder.delete(folder));
+    var guard = ExitHook.killing(cluster, () -> ClusterFolder.delete(folder));
     boolean held = false;
     try {
       long startNanos = System.nanoTime();

@@ -10,7 +10,6 @@ import io.keelmq.local.LocalProgram;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -126,13 +125,10 @@ public final class DemoConsumer implements Callable<Integer> {
   }
 
   private void awaitEndOfInput() {
-    try (InputStream in = System.in) {
-      while (in.read() >= 0) {
-        Thread.onSpinWait();
-      }
+    try {
+      System.in.readAllBytes();
     } catch (IOException e) {
-      // Treated like the end of the input.
-      stopping = true;
+      // A broken input counts as its end.
     }
     stopping = true;
   }

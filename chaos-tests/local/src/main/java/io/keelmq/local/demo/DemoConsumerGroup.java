@@ -2,7 +2,7 @@ package io.keelmq.local.demo;
 
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
-import io.keelmq.common.Daemons;
+import io.keelmq.local.ChildProcess;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalCluster;
@@ -12,10 +12,11 @@ import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The two consumer processes of the demo's group, one of which is killed and replaced. Owned by the
@@ -24,15 +25,13 @@ import java.util.concurrent.TimeUnit;
 final class DemoConsumerGroup implements AutoCloseable {
 
   static final String NAME = "demo-workers";
-  private static final long END_SECONDS = 30;
+  private static final Duration END_WITHIN = Duration.ofSeconds(30);
   private static final String MEMORY = "-Xmx128m";
 
   private final List<String> command;
   private final Path folder;
   private final DemoTally tally = new DemoTally();
-  private final List<Member> members = new ArrayList<>();
-
-  private record Member(int number, Process process, Thread listener) {}
+  private final List<ChildProcess> members = new ArrayList<>();
 
   DemoConsumerGroup(LocalCluster cluster, Distribution distribution) {
     this(command(cluster, distribution), cluster.dir());
@@ -59,25 +58,18 @@ final class DemoConsumerGroup implements AutoCloseable {
   /** Starts another consumer. */
   void start() {
     int number = members.size();
-    try {
-      Process process = new ProcessBuilder(command).redirectError(logFile(number).toFile()).start();
-      var listener = Daemons.thread(() -> listen(number, process), "consumer-" + number);
-      listener.start();
-      members.add(new Member(number, process, listener));
-    } catch (IOException e) {
-      throw new ClusterFailure("cannot start a consumer: " + e.getMessage(), e);
-    }
+    members.add(
+        ChildProcess.start(
+            new ProcessBuilder(command), logFile(number), output -> listen(number, output)));
   }
 
   /**
    * Sends SIGKILL to the first consumer; returns when it has ended and all its reports are counted.
    */
   void killFirst() {
-    Member first = members.get(0);
-    // Process.destroyForcibly would also close the pipe, with the reports that are still in it.
-    first.process().toHandle().destroyForcibly();
-    tally.killed(first.number());
-    awaitEnd(first);
+    members.get(0).signalKill();
+    tally.killed(0);
+    members.get(0).awaitEnd(END_WITHIN);
   }
 
   /**
@@ -100,13 +92,12 @@ final class DemoConsumerGroup implements AutoCloseable {
    * @throws ClusterFailure if a consumer has ended by itself
    */
   void requireAlive() {
-    for (Member member : members.subList(tally.hasKilled() ? 1 : 0, members.size())) {
-      if (!member.process().isAlive()) {
+    for (int number = tally.hasKilled() ? 1 : 0; number < members.size(); number++) {
+      if (!members.get(number).isAlive()) {
         throw new ClusterFailure(
             ClusterFailure.Kind.UNAVAILABLE,
             "consumer %d has ended with exit code %d, so the group cannot be checked: see %s"
-                .formatted(
-                    member.number() + 1, member.process().exitValue(), logFile(member.number())));
+                .formatted(number + 1, members.get(number).exitCode(), logFile(number)));
       }
     }
   }
@@ -120,16 +111,8 @@ final class DemoConsumerGroup implements AutoCloseable {
   /** Stops the consumers that are still running in an orderly way. */
   @Override
   public void close() {
-    for (Member member : members) {
-      if (member.process().isAlive()) {
-        try {
-          member.process().getOutputStream().close();
-        } catch (IOException e) {
-          member.process().destroyForcibly();
-        }
-      }
-    }
-    members.forEach(DemoConsumerGroup::awaitEnd);
+    members.forEach(ChildProcess::endInput);
+    members.forEach(member -> member.awaitEnd(END_WITHIN));
   }
 
   /** A group that has not begun has no queues. */
@@ -146,8 +129,8 @@ final class DemoConsumerGroup implements AutoCloseable {
     return NodeLauncher.logFile(folder, "consumer-" + (number + 1));
   }
 
-  private void listen(int number, Process process) {
-    try (var in = new DataInputStream(new BufferedInputStream(process.getInputStream()))) {
+  private void listen(int number, InputStream output) throws IOException {
+    try (var in = new DataInputStream(new BufferedInputStream(output))) {
       while (true) {
         int type = in.readByte();
         int queue = in.readInt();
@@ -160,20 +143,6 @@ final class DemoConsumerGroup implements AutoCloseable {
       }
     } catch (EOFException e) {
       // The consumer has ended, or was killed in the middle of a report.
-      return;
-    } catch (IOException e) {
-      process.destroyForcibly();
-    }
-  }
-
-  private static void awaitEnd(Member member) {
-    try {
-      if (!member.process().waitFor(END_SECONDS, TimeUnit.SECONDS)) {
-        member.process().toHandle().destroyForcibly();
-      }
-      member.listener().join(TimeUnit.SECONDS.toMillis(END_SECONDS));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 }

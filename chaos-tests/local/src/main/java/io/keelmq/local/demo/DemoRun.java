@@ -94,7 +94,17 @@ final class DemoRun {
       // One more poll finds duplicates that arrive after the last line.
       reading = false;
       await(reader);
-      return report(retried, seconds, startSeconds, consumed);
+      var consumers = new DemoReport.Group(group.finish(), text.lines(), consumed);
+      return new DemoReport(
+          text,
+          acks,
+          assembly,
+          retried,
+          seconds,
+          killedNode,
+          restartSeconds,
+          startSeconds,
+          consumers);
     } finally {
       reading = false;
       threads.shutdownNow();
@@ -210,32 +220,6 @@ final class DemoRun {
     String file = message.keys().isEmpty() ? "" : message.keys().get(0);
     String number = message.properties().getOrDefault(LINE_PROPERTY, "-1");
     assembly.add(file, Integer.parseInt(number), message.bodyText());
-  }
-
-  private DemoReport report(
-      long retriedBatches, double seconds, double startSeconds, boolean consumed) {
-    return new DemoReport(
-        text,
-        text.lines(),
-        acks.acked(),
-        acks.failed(),
-        acks.firstFailure(),
-        retriedBatches,
-        assembly.received(),
-        assembly.lost(),
-        assembly.duplicated(),
-        assembly.outOfOrder(),
-        assembly.foreign(),
-        text.sha256(),
-        assembly.sha256(),
-        seconds,
-        acks.millisAtPercentile(50),
-        acks.millisAtPercentile(99),
-        killedNode,
-        acks.longestPauseMillis(),
-        restartSeconds,
-        startSeconds,
-        DemoReport.Group.of(group.finish(), text.lines(), consumed));
   }
 
   private static void await(CompletableFuture<Void> work) {

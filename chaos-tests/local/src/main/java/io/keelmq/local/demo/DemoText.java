@@ -16,8 +16,8 @@ import java.util.List;
 
 /**
  * A text that exists on every machine with a JDK: the declarations of the JDK's own classes. Each
- * class is one file, with one line for each class, field and method, as compiled into the JDK's
- * modules. The same JDK gives the same text. Immutable.
+ * class is one file, with one line for each class, field and method. The same JDK gives the same
+ * text. Immutable.
  */
 final class DemoText {
 
@@ -42,7 +42,6 @@ final class DemoText {
 
   /** Reads whole modules, java.base first, then by name, until there are {@code minLines} lines. */
   static DemoText ofThisJdk(long minLines) {
-    var modules = new ArrayList<String>();
     var files = new ArrayList<TextFile>();
     long lines = 0;
     Path root = FileSystems.getFileSystem(URI.create("jrt:/")).getPath("/modules");
@@ -54,7 +53,6 @@ final class DemoText {
         List<TextFile> more = classes(module);
         files.addAll(more);
         lines += more.stream().mapToLong(file -> file.lines().size()).sum();
-        modules.add(module.getFileName().toString());
       }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read the JDK's modules", e);
@@ -62,24 +60,12 @@ final class DemoText {
     if (lines < minLines) {
       throw new ClusterFailure(
           ClusterFailure.Kind.PRECONDITION,
-          "this JDK's classes give "
-              + lines
-              + " lines, expected "
-              + minLines
-              + "; use a full JDK or fewer --lines");
+          "this JDK's classes give %d lines, expected %d; use a full JDK or fewer --lines"
+              .formatted(lines, minLines));
     }
-    String first = modules.get(0);
     String source =
-        "the declarations of all "
-            + files.size()
-            + " classes of "
-            + (modules.size() == 1
-                ? first
-                : modules.size() == 2
-                    ? first + " and " + modules.get(1)
-                    : first + " and " + (modules.size() - 1) + " more modules")
-            + " of JDK "
-            + System.getProperty("java.version");
+        "the declarations of %d classes of JDK %s"
+            .formatted(files.size(), System.getProperty("java.version"));
     return new DemoText(source, files);
   }
 
@@ -135,17 +121,17 @@ final class DemoText {
   }
 
   private static List<TextFile> classes(Path module) throws IOException {
-    var paths = new ArrayList<Path>();
     try (var all = Files.walk(module)) {
-      all.filter(path -> path.toString().endsWith(".class"))
-          .sorted((a, b) -> a.toString().compareTo(b.toString()))
-          .forEach(paths::add);
+      return all.map(path -> module.relativize(path).toString())
+          .filter(file -> file.endsWith(".class"))
+          .sorted()
+          .map(
+              file ->
+                  new TextFile(
+                      module.getFileName() + "/" + file,
+                      ClassDeclarations.of(file.replace(".class", "").replace('/', '.'))))
+          .filter(file -> !file.lines().isEmpty())
+          .toList();
     }
-    var files = new ArrayList<TextFile>();
-    for (Path path : paths) {
-      String name = module.getFileName() + "/" + module.relativize(path);
-      files.add(new TextFile(name, ClassDeclarations.read(Files.readAllBytes(path))));
-    }
-    return files;
   }
 }

@@ -1,6 +1,7 @@
-package io.keelmq.chaos.run;
+package io.keelmq.chaos.faults;
 
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 
@@ -66,7 +67,7 @@ public enum Fault {
    *
    * @throws IllegalArgumentException if there is no such name
    */
-  static List<Fault> named(String name, int groups) {
+  public static List<Fault> named(String name, int groups) {
     List<Fault> all = List.of(values());
     if (name.equals("mixed")) {
       return all.stream()
@@ -87,6 +88,18 @@ public enum Fault {
   /** Whether the fault has a cluster, a load and checks of its own. The others share one run. */
   public boolean isDrill() {
     return compareTo(CONSUMERS) >= 0;
+  }
+
+  /** Whether the fault hits the leader of the first broker group. */
+  public boolean hitsLeader() {
+    return EnumSet.of(CUT_LEADER, SILENT_LEADER, SILENT_VOTER, KILL, RESTART, FREEZE, POWER)
+        .contains(this);
+  }
+
+  /** Whether the fault hits a follower of the first broker group. */
+  public boolean hitsFollower() {
+    return EnumSet.of(CUT_FOLLOWER, BRIDGED, NO_FORWARDING, SILENT_FOLLOWER, KILL_FOLLOWER)
+        .contains(this);
   }
 
   /** Whether a broker stops answering while the connections of its clients stay open. */

@@ -1,7 +1,7 @@
-package io.keelmq.chaos.power;
+package io.keelmq.chaos.faults;
 
-import io.keelmq.chaos.faults.LoopDisk;
 import io.keelmq.local.ClientBootstrap;
+import io.keelmq.local.ExitHook;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import java.io.IOException;
@@ -11,11 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A disk for each broker of a cluster that does not exist yet, in the cluster's folder: {@code
@@ -26,30 +25,23 @@ import java.util.TreeMap;
  */
 public final class PowerDisks implements AutoCloseable {
 
-  private static final long BYTES = 1L << 30;
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final byte[] PROBE =
       "keelmq power cut\n".repeat(1_024).getBytes(StandardCharsets.US_ASCII);
 
-  private final Map<String, LoopDisk> disks;
-  private final Thread hook;
+  private final Map<String, LoopDisk> disks = new ConcurrentHashMap<>();
+  private final PowerCut power = PowerCut.start();
+  private final ExitHook hook = new ExitHook(this::unmountAll);
 
-  private PowerDisks(Map<String, LoopDisk> disks) {
-    this.disks = disks;
-    this.hook = new Thread(this::unmountAll, "unmount-on-exit");
-    Runtime.getRuntime().addShutdownHook(hook);
-  }
+  private PowerDisks() {}
 
   /**
+   * @param bytes the size of each disk; its image uses only the space that is written
    * @throws IllegalStateException if a requirement is missing; nothing remains mounted then
    */
-  public static PowerDisks create(Path clusterFolder, List<String> nodes) {
-    return create(clusterFolder, nodes, BYTES);
-  }
-
-  /** As above, with disks of this size. The images use only the space that is written. */
   public static PowerDisks create(Path clusterFolder, List<String> nodes, long bytes) {
     Path folder = clusterFolder.toAbsolutePath().resolve("disks");
-    var made = new PowerDisks(new TreeMap<>());
+    var made = new PowerDisks();
     try {
       Path data = Files.createDirectories(clusterFolder.toAbsolutePath().resolve("data"));
       for (String node : nodes) {
@@ -71,62 +63,55 @@ public final class PowerDisks implements AutoCloseable {
     }
   }
 
-  /**
-   * Cuts the power of a running broker, and mounts its disk again. The broker stays down.
-   *
-   * @throws IllegalStateException if the cut did not have the effect of a power loss
-   */
-  public void cut(LocalCluster cluster, Node broker, Runnable atTheCut, Runnable afterTheKill) {
-    LoopDisk disk = disk(broker.id());
-    try (PowerCut power = PowerCut.start()) {
-      List<Path> mounts = List.of(disk.folder());
-      power.prepare(mounts);
-      atTheCut.run();
-      power.cut(
-          new PowerCut.Request(
-              mounts, List.of(cluster.pid(broker)), List.of(), Duration.ZERO, Duration.ZERO));
-      cluster.kill(broker);
-      afterTheKill.run();
-    }
-    disk.unmount();
-    disk.mount();
-    String flaw = cutFlaw(broker.id());
-    if (!flaw.isEmpty()) {
-      throw new IllegalStateException(flaw);
-    }
-  }
-
-  LoopDisk disk(String node) {
-    return disks.get(node);
-  }
-
-  Collection<String> nodes() {
-    return disks.keySet();
-  }
-
   /** A replica's data folder, on its disk. */
-  Path replica(String node) {
-    return disk(node).folder().resolve("replica");
+  public Path replica(Node node) {
+    return disks.get(node.id()).folder().resolve("replica");
+  }
+
+  /** Must be called before each cut: see {@link PowerCut#prepare}. */
+  public void prepare(List<Node> victims) {
+    power.prepare(mounts(victims));
+  }
+
+  /** Copies the image of a broker that is down. */
+  public void copyImage(Node node, Path copy) {
+    LoopDisk disk = disks.get(node.id());
+    disk.unmount();
+    disk.copyTo(copy);
+    disk.mount();
+  }
+
+  /** See {@link PowerCut.Request} for the parameters. */
+  PowerCut.Done cut(List<Node> victims, List<Long> stopped, List<Path> watched, Duration linger) {
+    return power.cut(new PowerCut.Request(mounts(victims), stopped, watched, PATIENCE, linger));
   }
 
   /**
-   * Whether the last cut had the effect of a power loss, by the two probe files on the disk.
+   * Mounts a disk again after a cut. Two probe files show whether the cut was like a power loss.
    *
    * @return the error; empty if synced data is there and unsynced data is not
    */
-  String cutFlaw(String node) {
+  Optional<String> restore(String node) {
+    disks.get(node).unmount();
+    disks.get(node).mount();
     if (!Arrays.equals(probe(node, "probe-synced"), PROBE)) {
-      return "the disk of " + node + " lost synced data, which a power loss must not do";
+      return Optional.of(
+          "the disk of " + node + " lost synced data, which a power loss must not do");
     }
     if (Arrays.equals(probe(node, "probe-unsynced"), PROBE)) {
-      return "the disk of " + node + " kept unsynced data, so the power loss had no effect";
+      return Optional.of(
+          "the disk of " + node + " kept unsynced data, so the power loss had no effect");
     }
-    return "";
+    return Optional.empty();
+  }
+
+  private List<Path> mounts(List<Node> nodes) {
+    return nodes.stream().map(node -> disks.get(node.id()).folder()).toList();
   }
 
   private byte[] probe(String node, String name) {
     try {
-      Path file = disk(node).folder().resolve(name);
+      Path file = disks.get(node).folder().resolve(name);
       return Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -136,13 +121,9 @@ public final class PowerDisks implements AutoCloseable {
   /** Unmounts the disks; the images keep their content. */
   @Override
   public void close() {
+    power.close();
     unmountAll();
-    try {
-      Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException e) {
-      // The JVM is already exiting, and the hook runs.
-      hook.isAlive();
-    }
+    hook.close();
   }
 
   private void unmountAll() {

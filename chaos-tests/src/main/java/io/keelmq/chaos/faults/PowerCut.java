@@ -1,4 +1,4 @@
-package io.keelmq.chaos.power;
+package io.keelmq.chaos.faults;
 
 import io.keelmq.common.Json;
 import java.io.BufferedReader;
@@ -39,7 +39,6 @@ public final class PowerCut implements AutoCloseable {
       List<Path> watched,
       Duration patience,
       Duration linger) {
-
     /** Cuts immediately, without stopping any process. */
     public static Request of(Path mount) {
       return new Request(List.of(mount), List.of(), List.of(), Duration.ZERO, Duration.ZERO);
@@ -61,7 +60,7 @@ public final class PowerCut implements AutoCloseable {
    * @param seen whether the watched names changed
    * @param micros from the first file system to the last
    */
-  record Done(boolean seen, long micros) {}
+  public record Done(boolean seen, long micros) {}
 
   private final Process process;
   private final BufferedWriter requests;

@@ -10,6 +10,7 @@ import io.keelmq.client.Receipt;
 import io.keelmq.client.TransactionDecision;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.Verdict;
+import io.keelmq.common.Daemons;
 import io.keelmq.local.Waiting;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * The program of {@code src/test/sdk/README.md} that sends and consumes while brokers die, with
  * KeelMQ's own client. Each type of message has a thread.
  */
-final class KeelFaults {
+final class KeelProgram {
 
   private static final InstantSource CLOCK = InstantSource.system();
   private static final int SLOWDOWN = Integer.parseInt(System.getenv("SLOWDOWN"));
@@ -45,7 +46,7 @@ final class KeelFaults {
   private final String prefix;
   private volatile boolean stopping;
 
-  private KeelFaults(KeelClient client, Producer producer, String prefix) {
+  private KeelProgram(KeelClient client, Producer producer, String prefix) {
     this.client = client;
     this.producer = producer;
     this.prefix = prefix;
@@ -60,13 +61,13 @@ final class KeelFaults {
                 .maxBlock(MAX_BLOCK)
                 .onCheck(Set.of(args[1] + "-transaction"), check -> TransactionDecision.COMMIT)
                 .open()) {
-      new KeelFaults(client, producer, args[1]).run();
+      new KeelProgram(client, producer, args[1]).run();
     }
   }
 
   /** Ends the program, because a missing thread or consumer would leave less to check. */
   private static void die(Throwable failure) {
-    LoggerFactory.getLogger(KeelFaults.class).error("a thread has failed", failure);
+    LoggerFactory.getLogger(KeelProgram.class).error("a thread has failed", failure);
     Runtime.getRuntime().halt(2);
   }
 
@@ -148,8 +149,7 @@ final class KeelFaults {
   }
 
   private static Thread start(Runnable work) {
-    var thread = new Thread(work);
-    thread.setDaemon(true);
+    var thread = Daemons.thread(work, "keel-program");
     thread.start();
     return thread;
   }
