@@ -1,7 +1,6 @@
 package io.keelmq.client.cli;
 
 import io.keelmq.client.cli.base.CliCommand;
-import io.keelmq.client.cli.base.ExitCodes;
 import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -15,8 +14,7 @@ final class CompletionCommand extends CliCommand {
   @Spec private CommandSpec command;
 
   @Override
-  public Integer call() {
+  protected void run() {
     out().line(AutoComplete.bash(command.root().name(), command.root().commandLine()));
-    return ExitCodes.OK;
   }
 }

@@ -4,9 +4,7 @@ import io.keelmq.client.KeelException;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Confirmation;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
-import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.ProgressLine;
 import io.keelmq.client.cli.base.Session;
@@ -38,15 +36,11 @@ final class DefinitionsCommand extends ParentCommand {
       description = "Prints the definitions, one JSON object a line, without secrets.")
   static final class Export extends CliCommand {
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            Definitions.Export export = of(cluster).export();
-            export.lines().forEach(out()::line);
-            out().flush();
-            export.warnings().forEach(this::warn);
-            return ExitCodes.OK;
-          });
+    protected void run() {
+      Definitions.Export export = of(cluster()).export();
+      export.lines().forEach(out()::line);
+      out().flush();
+      export.warnings().forEach(this::warn);
     }
   }
 
@@ -57,10 +51,7 @@ final class DefinitionsCommand extends ParentCommand {
   static final class Apply extends CliCommand {
     private static final long MAX_FILE_BYTES = 16 << 20;
 
-    @Parameters(
-        paramLabel = "FILE",
-        converter = Converters.File.class,
-        description = "as `definitions export` prints it")
+    @Parameters(paramLabel = "FILE", description = "as `definitions export` prints it")
     Path file;
 
     @Option(names = "--dry-run", description = "only print the changes")
@@ -69,11 +60,11 @@ final class DefinitionsCommand extends ParentCommand {
     @Mixin Confirmation confirmation;
 
     @Override
-    public Integer call() {
+    protected void run() {
       DefinitionsFile parsed =
           checked(
               () -> DefinitionsFile.parse(TextFile.lines(file.toString(), file, MAX_FILE_BYTES)));
-      return withCluster(cluster -> run(checked(() -> of(cluster).plan(parsed))));
+      run(checked(() -> of(cluster()).plan(parsed)));
     }
 
     private <T> T checked(Supplier<T> reading) {
@@ -86,15 +77,13 @@ final class DefinitionsCommand extends ParentCommand {
       }
     }
 
-    private int run(Plan plan) {
+    private void run(Plan plan) {
       print(
           Stream.of(plan.changes(), plan.skipped(), plan.conflicts())
               .flatMap(List::stream)
               .toList());
       if (!plan.conflicts().isEmpty()) {
-        throw new CliError(
-            ExitCodes.PRECONDITION,
-            "PRECONDITION_FAILED",
+        throw CliError.precondition(
             "nothing was changed, because lines of the file conflict with the cluster: "
                 + plan.conflicts().size());
       }
@@ -106,7 +95,7 @@ final class DefinitionsCommand extends ParentCommand {
         }
         apply(plan, changes);
       }
-      return printResult(
+      printResult(
           new Json()
               .put("changes", changes)
               .put("unchanged", plan.unchanged())
@@ -122,26 +111,13 @@ final class DefinitionsCommand extends ParentCommand {
       try (progress) {
         plan.apply();
       } catch (KeelException e) {
-        throw new CliError(
-            FailureMessages.exitCode(e),
-            FailureMessages.code(e),
-            plan.whereItStopped() + ": " + FailureMessages.line(e, root().endpoints()),
-            e);
+        throw failure(plan.whereItStopped() + ": ", e);
       }
     }
 
     private void print(List<Plan.Row> rows) {
       var table = new Table("ACTION", "KIND", "NAME", "DETAILS");
-      for (Plan.Row row : rows) {
-        table
-            .row(row.action(), row.kind(), row.name(), row.details())
-            .orJson(
-                new Json()
-                    .put("action", row.action())
-                    .put("kind", row.kind())
-                    .put("name", row.name())
-                    .put("details", row.details()));
-      }
+      rows.forEach(row -> table.rowAndJson(row.action(), row.kind(), row.name(), row.details()));
       if (!rows.isEmpty()) {
         printRows(table);
       }

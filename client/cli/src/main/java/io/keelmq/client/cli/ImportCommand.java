@@ -4,7 +4,6 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Console;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.ParentCommand;
@@ -84,25 +83,24 @@ final class ImportCommand extends ParentCommand {
     private ProgressLine progress;
 
     @Override
-    public Integer call() {
+    protected void run() {
       if ((follow && finish) || (plan.isAsked() && (follow || finish))) {
         throw CliError.usage("expected at most one of --plan, --follow and --finish");
       }
+      KeelClient client = client();
       if (plan.isAsked()) {
-        return withCluster(
-            cluster ->
-                source.with(
-                    console(), from -> plan.run(this, from, cluster.client(), source.only)));
+        source.with(console(), from -> plan.run(this, from, client, source.only));
+        return;
       }
       progress = ProgressLine.startIf(!follow, console(), () -> copied.get() + " copied; " + step);
       try {
-        return withCluster(cluster -> source.with(console(), from -> copy(from, cluster.client())));
+        source.with(console(), from -> copy(from, client));
       } finally {
         progress.close();
       }
     }
 
-    private int copy(Rocketmq from, KeelClient client) throws IOException {
+    private void copy(Rocketmq from, KeelClient client) throws IOException {
       Migration.Mode single = finish ? Migration.Mode.FINISH : Migration.Mode.ONCE;
       var pace = new ConsolePace(console());
       try (var migration =
@@ -114,7 +112,7 @@ final class ImportCommand extends ParentCommand {
           new SingleImport(migration, pace).run();
         }
       }
-      return report.exitCode();
+      exitWith(report.exitCode());
     }
 
     /** Another thread prints, because a round lasts for as long as KeelMQ is down. */
@@ -236,27 +234,21 @@ final class ImportCommand extends ParentCommand {
     @Option(
         names = "--wait",
         paramLabel = "TIME",
-        converter = Converters.Length.class,
         description = "how long to wait; default: not at all")
     Duration limit = Duration.ZERO;
 
     @Override
-    public final Integer call() {
-      return withCluster(
-          cluster ->
-              source.with(
-                  console(),
-                  from -> {
-                    List<String> waitsFor =
-                        check(
-                            new MigrationStatus(cluster.client(), new ConsolePace(console())),
-                            from);
-                    out().flush();
-                    waitsFor.forEach(
-                        reason ->
-                            root().report(FailureMessages.oneLine(reason), "IMPORT_INCOMPLETE"));
-                    return waitsFor.isEmpty() ? ExitCodes.OK : ExitCodes.PRECONDITION;
-                  }));
+    protected final void run() {
+      var status = new MigrationStatus(client(), new ConsolePace(console()));
+      source.with(
+          console(),
+          from -> {
+            List<String> waitsFor = check(status, from);
+            out().flush();
+            waitsFor.forEach(
+                reason -> root().report(FailureMessages.oneLine(reason), "IMPORT_INCOMPLETE"));
+            exitWith(waitsFor.isEmpty() ? ExitCodes.OK : ExitCodes.PRECONDITION);
+          });
     }
 
     /** Returns what the step still waits for. */
@@ -278,27 +270,11 @@ final class ImportCommand extends ParentCommand {
       MigrationStatus.Overview overview = status.awaitCopies(from, source.only, consumed, limit);
       var table = new Table("TOPIC", "COPIED", "LAG", "GROUPS_HERE", "GROUPS_TO_MOVE");
       for (MigrationStatus.TopicStatus topic : overview.topics()) {
-        table
-            .row(
-                topic.topic(),
-                topic.copied(),
-                topic.lag(),
-                cell(topic.groupsHere()),
-                cell(topic.groupsToMove()))
-            .orJson(
-                new Json()
-                    .put("topic", topic.topic())
-                    .put("copied", topic.copied())
-                    .put("lag", topic.lag())
-                    .putTexts("groups_here", topic.groupsHere())
-                    .putTexts("groups_to_move", topic.groupsToMove()));
+        table.rowAndJson(
+            topic.topic(), topic.copied(), topic.lag(), topic.groupsHere(), topic.groupsToMove());
       }
       printRows(table);
       return overview.waitsFor();
-    }
-
-    private static String cell(List<String> groups) {
-      return groups.isEmpty() ? "-" : String.join(",", groups);
     }
   }
 
@@ -352,17 +328,13 @@ final class ImportCommand extends ParentCommand {
     List<String> offsets;
 
     @Override
-    public Integer call() {
+    protected void run() {
       List<Matcher> parsed = offsets.stream().map(Offsets::parse).toList();
-      return withCluster(
-          cluster -> {
-            try {
-              print(new MigrationStatus(cluster.client(), new ConsolePace(console())), parsed);
-              return ExitCodes.OK;
-            } catch (IOException e) {
-              throw SourceOptions.failure(e);
-            }
-          });
+      try {
+        print(new MigrationStatus(client(), new ConsolePace(console())), parsed);
+      } catch (IOException e) {
+        throw SourceOptions.failure(e);
+      }
     }
 
     private static Matcher parse(String text) {
@@ -382,14 +354,7 @@ final class ImportCommand extends ParentCommand {
                 from.group(1),
                 Integer.parseInt(from.group(2)),
                 Long.parseLong(from.group(3)));
-        table
-            .row(from.group(), to.queue(), to.offset(), to.repeated())
-            .orJson(
-                new Json()
-                    .put("from", from.group())
-                    .put("queue", to.queue())
-                    .put("offset", to.offset())
-                    .put("repeated", to.repeated()));
+        table.rowAndJson(from.group(), to.queue(), to.offset(), to.repeated());
       }
       printRows(table);
     }

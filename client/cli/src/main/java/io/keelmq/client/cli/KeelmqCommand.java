@@ -27,7 +27,6 @@ import io.keelmq.client.cli.messages.TimerCommand;
 import io.keelmq.client.cli.messages.TxCommand;
 import io.keelmq.client.cli.topics.ConsumerGroupCommand;
 import io.keelmq.client.cli.topics.TopicCommand;
-import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine;
@@ -120,10 +119,10 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
             .setAllowSubcommandsAsOptionParameters(true)
             .setExecutionExceptionHandler((failure, command, parsed) -> root.failed(failure))
             .setParameterExceptionHandler((failure, words) -> root.misused(failure, words));
-    Converters.registerNumbers(line);
+    Converters.register(line);
     line.setColorScheme(
         CommandLine.Help.defaultColorScheme(console.outIsTerminal() ? Ansi.ON : Ansi.OFF));
-    line.setOut(new PrintWriter(new LineWriter(console.out()), true));
+    line.setOut(console.out().forHelp());
     int exitCode = line.execute(literalAfterDashes(args));
     try {
       console.out().flush();

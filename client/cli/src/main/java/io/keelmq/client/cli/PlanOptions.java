@@ -3,7 +3,6 @@ package io.keelmq.client.cli;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Output;
@@ -41,14 +40,12 @@ final class PlanOptions {
   @Option(
       names = "--definitions",
       paramLabel = "FILE",
-      converter = Converters.File.class,
       description = "the file that --plan writes; default: rocketmq.jsonl")
   Path file;
 
   @Option(
       names = "--acl-file",
       paramLabel = "FILE",
-      converter = Converters.File.class,
       description = "a plain_acl.yml whose users --plan defines; can be repeated")
   List<Path> aclFiles = List.of();
 
@@ -62,7 +59,7 @@ final class PlanOptions {
   /**
    * @param only the topics to move; empty for all
    */
-  int run(CliCommand command, Rocketmq source, KeelClient client, Collection<String> only)
+  void run(CliCommand command, Rocketmq source, KeelClient client, Collection<String> only)
       throws IOException {
     file = Objects.requireNonNullElse(file, DEFAULT_FILE);
     MigrationPlan plan;
@@ -74,11 +71,10 @@ final class PlanOptions {
       throw new CliError(ExitCodes.NOT_FOUND, "TOPIC_NOT_FOUND", e.getMessage(), e);
     }
     Output out = command.out();
-    (command.json()
-            ? plan.findings().stream().map(PlanOptions::json).toList()
-            : text(plan.findings()))
-        .forEach(out::line);
-    if (!command.json()) {
+    if (command.json()) {
+      plan.findings().forEach(finding -> out.line(json(finding)));
+    } else {
+      text(plan.findings()).forEach(out::line);
       out.line(
           "RocketMQ's brokers are %s. Check that there is no other: name servers do not list one that is down."
               .formatted(String.join(", ", plan.brokers())));
@@ -91,17 +87,14 @@ final class PlanOptions {
             .count();
     long notes = plan.findings().size() - actions;
     int lines = plan.definitions().size();
-    out.line(
-        command.json()
-            ? new Json()
-                .put("actions", actions)
-                .put("notes", notes)
-                .put("file", file.toString())
-                .put("definitions", lines)
-                .putTexts("brokers", plan.brokers())
-                .toString()
-            : "actions %d, notes %d; %s has %d definitions".formatted(actions, notes, file, lines));
-    return ExitCodes.OK;
+    command.printResult(
+        new Json()
+            .put("actions", actions)
+            .put("notes", notes)
+            .put("file", file.toString())
+            .put("definitions", lines)
+            .putTexts("brokers", plan.brokers()),
+        "actions %d, notes %d; %s has %d definitions".formatted(actions, notes, file, lines));
   }
 
   private static List<String> text(List<Finding> findings) {
@@ -124,7 +117,7 @@ final class PlanOptions {
     return lines;
   }
 
-  private static String json(Finding finding) {
+  private static Json json(Finding finding) {
     Difference difference = finding.difference();
     return new Json()
         .put("level", level(difference))
@@ -132,8 +125,7 @@ final class PlanOptions {
         .put("subject", finding.subject())
         .put("details", finding.details())
         .put("difference", difference.text())
-        .put("advice", difference.advice())
-        .toString();
+        .put("advice", difference.advice());
   }
 
   private static String level(Difference difference) {
@@ -149,9 +141,7 @@ final class PlanOptions {
       try {
         Files.write(fresh, lines);
         if (Files.exists(file) && !(Files.isRegularFile(file) && Files.mismatch(file, fresh) < 0)) {
-          throw new CliError(
-              ExitCodes.PRECONDITION,
-              "PRECONDITION_FAILED",
+          throw CliError.precondition(
               file
                   + " exists with other content: delete it, or name another file with --definitions");
         }

@@ -33,7 +33,7 @@ final class ProfileCommand extends ParentCommand {
     String name;
 
     @Override
-    public Integer call() {
+    protected void run() {
       var values = new TreeMap<>(root().connectionOptions());
       if (values.isEmpty()) {
         throw CliError.usage(
@@ -42,7 +42,7 @@ final class ProfileCommand extends ParentCommand {
       values.replaceAll(Put::checked);
       var profiles = new Profiles(console().variables());
       profiles.set(name, values);
-      return printResult(
+      printResult(
           new Json().put("profile", name).put("file", profiles.file().toString()),
           "set profile %s in %s".formatted(name, profiles.file()));
     }
@@ -74,7 +74,7 @@ final class ProfileCommand extends ParentCommand {
   @Command(name = "list", description = "Lists the profiles.")
   static final class ListAll extends CliCommand {
     @Override
-    public Integer call() {
+    protected void run() {
       var table = new Table("PROFILE", "IN_USE", "ENDPOINTS", "ACCESS_KEY", "TLS");
       new Profiles(console().variables())
           .all()
@@ -97,7 +97,7 @@ final class ProfileCommand extends ParentCommand {
                         tls ? "yes" : "no")
                     .orJson(object);
               });
-      return printRows(table);
+      printRows(table);
     }
   }
 
@@ -107,10 +107,9 @@ final class ProfileCommand extends ParentCommand {
     String name;
 
     @Override
-    public Integer call() {
+    protected void run() {
       new Profiles(console().variables()).delete(name);
-      return printResult(
-          new Json().put("profile", name).put("deleted", true), "deleted profile " + name);
+      printResult(new Json().put("profile", name).put("deleted", true), "deleted profile " + name);
     }
   }
 }

@@ -31,14 +31,13 @@ final class SourceOptions {
   @Option(names = "--topics", split = ",", paramLabel = "TOPIC", description = "default: all")
   List<String> only = List.of();
 
-  /** Returns the exit code. */
   @FunctionalInterface
   interface Work {
-    int run(Rocketmq source) throws IOException;
+    void run(Rocketmq source) throws IOException;
   }
 
   /** Connects, runs the work and closes the connection. */
-  int with(Console console, Work work) {
+  void with(Console console, Work work) {
     Map<String, String> variables = console.variables();
     try (Rocketmq source =
         RocketmqLibrary.connect(
@@ -46,7 +45,7 @@ final class SourceOptions {
             from,
             variables.getOrDefault("ROCKETMQ_ACCESS_KEY", ""),
             variables.getOrDefault("ROCKETMQ_SECRET", ""))) {
-      return work.run(source);
+      work.run(source);
     } catch (NotInSource e) {
       throw new CliError(ExitCodes.NOT_FOUND, e.code().name(), e.getMessage(), e);
     } catch (IOException e) {

@@ -1,7 +1,6 @@
 package io.keelmq.client.cli;
 
 import io.keelmq.client.cli.base.CliCommand;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.common.Build;
 import io.keelmq.common.Json;
 import picocli.CommandLine.Command;
@@ -12,18 +11,13 @@ import picocli.CommandLine.IVersionProvider;
 final class VersionCommand extends CliCommand implements IVersionProvider {
 
   @Override
-  public Integer call() {
-    if (json()) {
-      out()
-          .line(
-              new Json()
-                  .put("version", Build.version(KeelmqMain.class))
-                  .put("java_version", Runtime.version().toString())
-                  .put("commit", Build.commit(KeelmqMain.class)));
-    } else {
-      out().line(getVersion()[0]);
-    }
-    return ExitCodes.OK;
+  protected void run() {
+    printResult(
+        new Json()
+            .put("version", Build.version(KeelmqMain.class))
+            .put("java_version", Runtime.version().toString())
+            .put("commit", Build.commit(KeelmqMain.class)),
+        getVersion()[0]);
   }
 
   @Override

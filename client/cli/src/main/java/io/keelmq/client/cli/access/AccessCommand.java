@@ -1,6 +1,5 @@
 package io.keelmq.client.cli.access;
 
-import io.keelmq.client.Admin;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.common.Json;
@@ -8,7 +7,6 @@ import io.keelmq.v1.AccessList;
 import io.keelmq.v1.ChangeAccessRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.User;
-import java.util.function.ToIntFunction;
 
 /** A command that reads or changes users and quotas. */
 abstract class AccessCommand extends CliCommand {
@@ -18,16 +16,9 @@ abstract class AccessCommand extends CliCommand {
   }
 
   /** Makes one change, and prints its result. */
-  final Integer apply(ChangeAccessRequest.Builder change, Json result, String text) {
-    return withAdmin(
-        admin -> {
-          admin.changeAccess(change);
-          return printResult(result, text);
-        });
-  }
-
-  final Integer withAdmin(ToIntFunction<Admin> work) {
-    return withCluster(cluster -> work.applyAsInt(cluster.admin()));
+  final void apply(ChangeAccessRequest.Builder change, Json result, String text) {
+    admin().changeAccess(change);
+    printResult(result, text);
   }
 
   static User find(AccessList list, String name) {

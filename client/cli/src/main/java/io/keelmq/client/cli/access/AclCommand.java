@@ -71,25 +71,21 @@ public final class AclCommand extends ParentCommand {
     boolean deny;
 
     @Override
-    public Integer call() {
+    protected void run() {
       AccessRule.Builder rule =
           AccessRule.newBuilder()
               .addAllActions(actions.stream().map(Put::action).toList())
               .addAllSourceIps(sources)
               .setDeny(deny);
-      return withAdmin(
-          admin -> {
-            admin.changeAccess(change().setPutRules(rules(rule)));
-            resources.forEach(resource -> Rights.warning(resource).ifPresent(this::warn));
-            if (deny && find(admin.access(), user).getSuperUser()) {
-              warn(
-                  "%s is a super user, whom no rule limits: run `keelmq user alter %s --type normal`"
-                      .formatted(user, user));
-            }
-            return printResult(
-                result(),
-                "set the rules of %s for %s".formatted(user, String.join(", ", resources)));
-          });
+      admin().changeAccess(change().setPutRules(rules(rule)));
+      resources.forEach(resource -> Rights.warning(resource).ifPresent(this::warn));
+      if (deny && find(admin().access(), user).getSuperUser()) {
+        warn(
+            "%s is a super user, whom no rule limits: run `keelmq user alter %s --type normal`"
+                .formatted(user, user));
+      }
+      printResult(
+          result(), "set the rules of %s for %s".formatted(user, String.join(", ", resources)));
     }
 
     private static Action action(String text) {
@@ -107,43 +103,38 @@ public final class AclCommand extends ParentCommand {
     String name;
 
     @Override
-    public Integer call() {
-      return withAdmin(
-          admin -> {
-            AccessList all = admin.access();
-            var table = new Table("USER", "RESOURCE", "ACTIONS", "FROM", "DECISION");
-            for (User user : name == null ? all.getUsersList() : List.of(find(all, name))) {
-              for (AccessRule rule : user.getRulesList()) {
-                List<String> actions = rule.getActionsList().stream().map(Need::text).toList();
-                String decision = rule.getDeny() ? "deny" : "allow";
-                table
-                    .row(
-                        user.getName(),
-                        rule.getResource(),
-                        String.join(",", actions),
-                        rule.getSourceIpsCount() == 0
-                            ? "all"
-                            : String.join(",", rule.getSourceIpsList()),
-                        decision)
-                    .orJson(
-                        new Json()
-                            .put("user", user.getName())
-                            .put("resource", rule.getResource())
-                            .putTexts("actions", actions)
-                            .putTexts("from", rule.getSourceIpsList())
-                            .put("decision", decision));
-              }
-            }
-            return printRows(table);
-          });
+    protected void run() {
+      AccessList all = admin().access();
+      var table = new Table("USER", "RESOURCE", "ACTIONS", "FROM", "DECISION");
+      for (User user : name == null ? all.getUsersList() : List.of(find(all, name))) {
+        for (AccessRule rule : user.getRulesList()) {
+          List<String> actions = rule.getActionsList().stream().map(Need::text).toList();
+          String decision = rule.getDeny() ? "deny" : "allow";
+          table
+              .row(
+                  user.getName(),
+                  rule.getResource(),
+                  String.join(",", actions),
+                  rule.getSourceIpsCount() == 0 ? "all" : String.join(",", rule.getSourceIpsList()),
+                  decision)
+              .orJson(
+                  new Json()
+                      .put("user", user.getName())
+                      .put("resource", rule.getResource())
+                      .putTexts("actions", actions)
+                      .putTexts("from", rule.getSourceIpsList())
+                      .put("decision", decision));
+        }
+      }
+      printRows(table);
     }
   }
 
   @Command(name = "delete", description = "Deletes a user's rules for these resources.")
   static final class Delete extends OfResources {
     @Override
-    public Integer call() {
-      return apply(
+    protected void run() {
+      apply(
           change().setDeleteRules(rules(AccessRule.newBuilder())),
           result().put("deleted", true),
           "deleted the rules of %s for %s".formatted(user, String.join(", ", resources)));

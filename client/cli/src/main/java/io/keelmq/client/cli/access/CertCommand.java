@@ -2,13 +2,11 @@ package io.keelmq.client.cli.access;
 
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.common.Json;
 import io.keelmq.server.tls.Identity;
 import io.keelmq.server.tls.NewCertificate;
-import io.keelmq.v1.Code;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +39,6 @@ public final class CertCommand extends ParentCommand {
 
     @Parameters(
         paramLabel = "FOLDER",
-        converter = Converters.File.class,
         description = "without certificates; created if it is missing")
     Path folder;
 
@@ -73,7 +70,7 @@ public final class CertCommand extends ParentCommand {
     List<String> hosts = List.of("localhost", "127.0.0.1");
 
     @Override
-    public Integer call() {
+    protected void run() {
       List<Identity> owners =
           Stream.of(
                   owners(Identity.Role.BROKER, brokers),
@@ -97,7 +94,7 @@ public final class CertCommand extends ParentCommand {
             ExitCodes.FAILED, "FAILED", "cannot write to %s: %s".formatted(folder, e), e);
       }
       List<String> names = owners.stream().map(Identity::name).toList();
-      return printResult(
+      printResult(
           new Json().put("folder", folder.toString()).putTexts("certificates", names),
           "wrote ca.crt, and certificates and keys of %s, to %s"
               .formatted(String.join(", ", names), folder));
@@ -131,10 +128,7 @@ public final class CertCommand extends ParentCommand {
               name ->
                   Files.exists(folder.resolve(name + ".crt"))
                       || Files.exists(folder.resolve(name + ".key")))) {
-        throw new CliError(
-            ExitCodes.PRECONDITION,
-            Code.PRECONDITION_FAILED.name(),
-            folder + " has certificates already: name another folder");
+        throw CliError.precondition(folder + " has certificates already: name another folder");
       }
     }
   }

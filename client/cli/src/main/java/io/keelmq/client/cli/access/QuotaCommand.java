@@ -78,7 +78,7 @@ public final class QuotaCommand extends ParentCommand {
     Long storage;
 
     @Override
-    public Integer call() {
+    protected void run() {
       Quota.Builder quota = Quota.newBuilder();
       Optional.ofNullable(sendBytes).ifPresent(quota::setSendBytes);
       Optional.ofNullable(sendMessages).ifPresent(quota::setSendMessages);
@@ -89,7 +89,7 @@ public final class QuotaCommand extends ParentCommand {
       if (quota.build().equals(Quota.getDefaultInstance())) {
         throw CliError.usage("nothing to set: see `keelmq quota set --help`");
       }
-      return apply(
+      apply(
           change().setPutQuota(quota.setSubject(subject)),
           new Json().put("subject", subject),
           "set the quota of " + subject);
@@ -99,39 +99,35 @@ public final class QuotaCommand extends ParentCommand {
   @Command(name = "list", description = "Lists the limits, each with its highest use at a broker.")
   static final class ListAll extends AccessCommand {
     @Override
-    public Integer call() {
-      return withAdmin(
-          admin -> {
-            var table = new Table("SUBJECT", "KIND", "LIMIT", "USED", "DELAYED", "REFUSED");
-            List<Quota> quotas = admin.access().getQuotasList();
-            BrokerAnswers<List<QuotaUse>> brokers = BrokerAnswers.quotaUse(admin);
-            if (!brokers.silent().isEmpty()) {
-              warn(
-                  "the use lacks these brokers, which did not answer: "
-                      + String.join(", ", brokers.silent()));
-            }
-            for (QuotaUse use : QuotaSummary.of(quotas, brokers.answers().values())) {
-              LongFunction<String> text =
-                  use.getKind().endsWith("_bytes") ? Sizes::text : Long::toString;
-              table
-                  .row(
-                      use.getSubject(),
-                      use.getKind(),
-                      text.apply(use.getLimit()),
-                      text.apply(use.getUsed()),
-                      use.getDelayed(),
-                      use.getRefused())
-                  .orJson(
-                      new Json()
-                          .put("subject", use.getSubject())
-                          .put("kind", use.getKind())
-                          .put("limit", use.getLimit())
-                          .put("used", use.getUsed())
-                          .put("delayed", use.getDelayed())
-                          .put("refused", use.getRefused()));
-            }
-            return printRows(table);
-          });
+    protected void run() {
+      var table = new Table("SUBJECT", "KIND", "LIMIT", "USED", "DELAYED", "REFUSED");
+      List<Quota> quotas = admin().access().getQuotasList();
+      BrokerAnswers<List<QuotaUse>> brokers = BrokerAnswers.quotaUse(admin());
+      if (!brokers.silent().isEmpty()) {
+        warn(
+            "the use lacks these brokers, which did not answer: "
+                + String.join(", ", brokers.silent()));
+      }
+      for (QuotaUse use : QuotaSummary.of(quotas, brokers.answers().values())) {
+        LongFunction<String> text = use.getKind().endsWith("_bytes") ? Sizes::text : Long::toString;
+        table
+            .row(
+                use.getSubject(),
+                use.getKind(),
+                text.apply(use.getLimit()),
+                text.apply(use.getUsed()),
+                use.getDelayed(),
+                use.getRefused())
+            .orJson(
+                new Json()
+                    .put("subject", use.getSubject())
+                    .put("kind", use.getKind())
+                    .put("limit", use.getLimit())
+                    .put("used", use.getUsed())
+                    .put("delayed", use.getDelayed())
+                    .put("refused", use.getRefused()));
+      }
+      printRows(table);
     }
   }
 
@@ -141,8 +137,8 @@ public final class QuotaCommand extends ParentCommand {
     String subject;
 
     @Override
-    public Integer call() {
-      return apply(
+    protected void run() {
+      apply(
           change().setDeleteQuota(subject),
           new Json().put("subject", subject).put("deleted", true),
           "deleted the quota of " + subject);

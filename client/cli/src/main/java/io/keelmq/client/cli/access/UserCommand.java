@@ -2,7 +2,6 @@ package io.keelmq.client.cli.access;
 
 import io.keelmq.access.Quotas;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.ConfigurationException;
@@ -53,13 +52,14 @@ public final class UserCommand extends ParentCommand {
         description = "file with the user's secret; default: a random one, which is printed once")
     String file;
 
-    final Integer applyWithSecret(ChangeAccessRequest.Builder change, String done) {
+    final void applyWithSecret(ChangeAccessRequest.Builder change, String done) {
       var result = new Json().put("user", name);
       if (file != null) {
-        return apply(change.setSecret(read()), result, done);
+        apply(change.setSecret(read()), result, done);
+        return;
       }
       String secret = Credentials.randomSecret();
-      return apply(
+      apply(
           change.setSecret(secret),
           result.put("secret", secret),
           done + "; the secret is shown only this once:\n" + secret);
@@ -95,44 +95,34 @@ public final class UserCommand extends ParentCommand {
     boolean noSecret;
 
     @Override
-    public Integer call() {
+    protected void run() {
       if (noSecret && file != null) {
         throw CliError.usage("--no-secret and --new-secret-file exclude each other");
       }
       ChangeAccessRequest.Builder change =
           change()
               .setCreateUser(AlterUser.newBuilder().setName(name).setSuperUser(type == Type.SUPER));
-      return noSecret
-          ? apply(change, new Json().put("user", name), "created user " + name)
-          : applyWithSecret(change, "created user " + name);
+      if (noSecret) {
+        apply(change, new Json().put("user", name), "created user " + name);
+      } else {
+        applyWithSecret(change, "created user " + name);
+      }
     }
   }
 
   @Command(name = "list", description = "Lists the users.")
   static final class ListAll extends AccessCommand {
     @Override
-    public Integer call() {
-      return withAdmin(
-          admin -> {
-            var table = new Table("USER", "TYPE", "STATUS", "SECRETS", "RULES", "SOURCE");
-            for (User user : admin.access().getUsersList()) {
-              String type = user.getSuperUser() ? "super" : "normal";
-              String status = user.getDisabled() ? "disabled" : "enabled";
-              String source = user.getFromFile() ? "users.file" : "catalogue";
-              table
-                  .row(
-                      user.getName(), type, status, user.getSecrets(), user.getRulesCount(), source)
-                  .orJson(
-                      new Json()
-                          .put("user", user.getName())
-                          .put("type", type)
-                          .put("status", status)
-                          .put("secrets", user.getSecrets())
-                          .put("rules", user.getRulesCount())
-                          .put("source", source));
-            }
-            return printRows(table);
-          });
+    protected void run() {
+      var table = new Table("USER", "TYPE", "STATUS", "SECRETS", "RULES", "SOURCE");
+      for (User user : admin().access().getUsersList()) {
+        String type = user.getSuperUser() ? "super" : "normal";
+        String status = user.getDisabled() ? "disabled" : "enabled";
+        String source = user.getFromFile() ? "users.file" : "catalogue";
+        table.rowAndJson(
+            user.getName(), type, status, user.getSecrets(), user.getRulesCount(), source);
+      }
+      printRows(table);
     }
   }
 
@@ -156,7 +146,7 @@ public final class UserCommand extends ParentCommand {
     Status status;
 
     @Override
-    public Integer call() {
+    protected void run() {
       if (type == null && status == null) {
         throw CliError.usage("nothing to change: give --type or --status");
       }
@@ -167,8 +157,7 @@ public final class UserCommand extends ParentCommand {
       if (status != null) {
         wanted.setDisabled(status == Status.DISABLED);
       }
-      return apply(
-          change().setAlterUser(wanted), new Json().put("user", name), "changed user " + name);
+      apply(change().setAlterUser(wanted), new Json().put("user", name), "changed user " + name);
     }
   }
 
@@ -177,8 +166,8 @@ public final class UserCommand extends ParentCommand {
       description = "Gives a user a second secret. Both are valid until drop-old-secret.")
   static final class AddSecret extends WithSecret {
     @Override
-    public Integer call() {
-      return applyWithSecret(change().setAddSecret(name), "added a secret to user " + name);
+    protected void run() {
+      applyWithSecret(change().setAddSecret(name), "added a secret to user " + name);
     }
   }
 
@@ -188,8 +177,8 @@ public final class UserCommand extends ParentCommand {
     String name;
 
     @Override
-    public Integer call() {
-      return apply(
+    protected void run() {
+      apply(
           change().setDropOldSecret(name),
           new Json().put("user", name),
           "user " + name + " has only its newest secret");
@@ -202,23 +191,19 @@ public final class UserCommand extends ParentCommand {
     String name;
 
     @Override
-    public Integer call() {
-      return withAdmin(
-          admin -> {
-            // First, because a user who deletes itself cannot ask afterwards.
-            String subject = Quotas.USER + name;
-            boolean hasQuota =
-                admin.access().getQuotasList().stream()
-                    .anyMatch(quota -> quota.getSubject().equals(subject));
-            admin.changeAccess(change().setDeleteUser(name));
-            if (hasQuota) {
-              warn(
-                  "the quota stays, and applies to a new user of this name: `keelmq quota delete %s` removes it"
-                      .formatted(subject));
-            }
-            return printResult(
-                new Json().put("user", name).put("deleted", true), "deleted user " + name);
-          });
+    protected void run() {
+      // First, because a user who deletes itself cannot ask afterwards.
+      String subject = Quotas.USER + name;
+      boolean hasQuota =
+          admin().access().getQuotasList().stream()
+              .anyMatch(quota -> quota.getSubject().equals(subject));
+      admin().changeAccess(change().setDeleteUser(name));
+      if (hasQuota) {
+        warn(
+            "the quota stays, and applies to a new user of this name: `keelmq quota delete %s` removes it"
+                .formatted(subject));
+      }
+      printResult(new Json().put("user", name).put("deleted", true), "deleted user " + name);
     }
   }
 
@@ -227,34 +212,31 @@ public final class UserCommand extends ParentCommand {
       description =
           "Copies all users of a users.file but the first into the catalogue, as super users. Skips those that are there.")
   static final class Import extends AccessCommand {
-    @Parameters(paramLabel = "FILE", converter = Converters.File.class)
+    @Parameters(paramLabel = "FILE")
     Path file;
 
     @Override
-    public Integer call() {
+    protected void run() {
       List<Credentials> users = read();
-      return withAdmin(
-          admin -> {
-            Set<String> known =
-                admin.access().getUsersList().stream()
-                    .filter(user -> !user.getFromFile())
-                    .map(User::getName)
-                    .collect(Collectors.toSet());
-            List<Credentials> missing =
-                users.stream().filter(user -> !known.contains(user.accessKey())).toList();
-            missing.forEach(
-                user ->
-                    admin.changeAccess(
-                        change()
-                            .setCreateUser(
-                                AlterUser.newBuilder().setName(user.accessKey()).setSuperUser(true))
-                            .setSecret(user.secret())));
-            int skipped = users.size() - missing.size();
-            return printResult(
-                new Json().put("imported", missing.size()).put("skipped", skipped),
-                "users imported: %d; in the catalogue already: %d"
-                    .formatted(missing.size(), skipped));
-          });
+      Set<String> known =
+          admin().access().getUsersList().stream()
+              .filter(user -> !user.getFromFile())
+              .map(User::getName)
+              .collect(Collectors.toSet());
+      List<Credentials> missing =
+          users.stream().filter(user -> !known.contains(user.accessKey())).toList();
+      missing.forEach(
+          user ->
+              admin()
+                  .changeAccess(
+                      change()
+                          .setCreateUser(
+                              AlterUser.newBuilder().setName(user.accessKey()).setSuperUser(true))
+                          .setSecret(user.secret())));
+      int skipped = users.size() - missing.size();
+      printResult(
+          new Json().put("imported", missing.size()).put("skipped", skipped),
+          "users imported: %d; in the catalogue already: %d".formatted(missing.size(), skipped));
     }
 
     private List<Credentials> read() {
@@ -271,16 +253,13 @@ public final class UserCommand extends ParentCommand {
       description = "Encrypts all secrets with the first key of users.key.file.")
   static final class Rekey extends AccessCommand {
     @Override
-    public Integer call() {
-      return withAdmin(
-          admin -> {
-            List<User> users =
-                admin.access().getUsersList().stream().filter(user -> !user.getFromFile()).toList();
-            users.forEach(user -> admin.changeAccess(change().setRekeyUser(user.getName())));
-            return printResult(
-                new Json().put("users", users.size()),
-                "users whose secrets are encrypted again: " + users.size());
-          });
+    protected void run() {
+      List<User> users =
+          admin().access().getUsersList().stream().filter(user -> !user.getFromFile()).toList();
+      users.forEach(user -> admin().changeAccess(change().setRekeyUser(user.getName())));
+      printResult(
+          new Json().put("users", users.size()),
+          "users whose secrets are encrypted again: " + users.size());
     }
   }
 }

@@ -1,9 +1,15 @@
 package io.keelmq.client.cli.base;
 
+import io.keelmq.client.Admin;
+import io.keelmq.client.Inspector;
+import io.keelmq.client.KeelClient;
 import io.keelmq.client.Unavailable;
+import io.keelmq.client.bulk.BulkRun;
+import io.keelmq.client.bulk.BulkWork;
 import io.keelmq.common.Json;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -21,6 +27,8 @@ public abstract class CliCommand implements Callable<Integer> {
   private static final int STARTS = 3;
 
   @Spec private CommandSpec spec;
+  private Optional<Session> session = Optional.empty();
+  private int exitCode = ExitCodes.OK;
 
   /** The options that all commands share. */
   protected final SharedOptions root() {
@@ -39,19 +47,65 @@ public abstract class CliCommand implements Callable<Integer> {
     return root().json();
   }
 
-  /** Connects to the cluster, runs the work and closes the connection. */
-  protected final Integer withCluster(ClusterWork work) {
-    try (Session cluster = root().connect()) {
-      awaitNameServer(cluster);
-      return work.run(cluster);
+  @Override
+  public final Integer call() {
+    try {
+      run();
+      return exitCode;
+    } finally {
+      session.ifPresent(Session::close);
     }
+  }
+
+  /** Does the work of the command. It ends with exit code 0 unless it throws. */
+  protected abstract void run();
+
+  /** Sets the exit code of a command that has printed its reason itself. */
+  protected final void exitWith(int code) {
+    exitCode = code;
+  }
+
+  /**
+   * The connection to the cluster. The first call opens it, and the end of the command closes it.
+   */
+  protected final Session cluster() {
+    if (session.isEmpty()) {
+      session = Optional.of(root().connect());
+      awaitNameServer(session.get());
+    }
+    return session.get();
+  }
+
+  protected final KeelClient client() {
+    return cluster().client();
+  }
+
+  protected final Admin admin() {
+    return client().admin();
+  }
+
+  protected final Inspector inspector() {
+    return client().inspector();
+  }
+
+  protected final Topology topology() {
+    return cluster().topology();
+  }
+
+  /** The error for a failure of a call, after words that say what has failed. */
+  protected final CliError failure(String prefix, Throwable cause) {
+    return new CliError(
+        FailureMessages.exitCode(cause),
+        FailureMessages.code(cause),
+        prefix + FailureMessages.line(cause, root().endpoints()),
+        cause);
   }
 
   /**
    * Waits until a name server answers, so that a command fails early if there is no cluster.
    * --timeout replaces the default wait.
    */
-  protected final void awaitNameServer(Session cluster) {
+  private void awaitNameServer(Session cluster) {
     boolean given =
         spec.root().commandLine().getParseResult().asCommandLineList().stream()
             .anyMatch(line -> line.getParseResult().hasMatchedOption("--timeout"));
@@ -82,20 +136,18 @@ public abstract class CliCommand implements Callable<Integer> {
     return Duration.ofMillis(Math.max(0, wantedMillis - PATIENCE.toMillis()));
   }
 
-  /** Prints a line: the text, or with {@code -o json} the object. Returns exit code 0. */
-  protected final int printResult(Json object, String text) {
+  /** Prints a line: the text, or with {@code -o json} the object. */
+  public final void printResult(Json object, String text) {
     out().line(json() ? object.toString() : text);
-    return ExitCodes.OK;
   }
 
-  /** Prints the table, or with {@code -o json} the object of each row. Returns exit code 0. */
-  public final int printRows(Table table) {
+  /** Prints the table, or with {@code -o json} the object of each row. */
+  public final void printRows(Table table) {
     if (json()) {
       table.printJson(out());
     } else {
       table.print(out());
     }
-    return ExitCodes.OK;
   }
 
   /** Prints a step of long work at once. With {@code -o json} only the result is printed. */
@@ -103,6 +155,20 @@ public abstract class CliCommand implements Callable<Integer> {
     if (!json()) {
       out().line(step);
       out().flush();
+    }
+  }
+
+  /** Runs long work until it ends or the user stops it, with its progress on a terminal. */
+  protected final void runInBulk(BulkWork work) {
+    var line =
+        ProgressLine.start(
+            console(),
+            () -> {
+              BulkRun.Progress now = work.progress();
+              return (now.total() - now.left()) + " of " + now.total();
+            });
+    try (line) {
+      work.run(console().stop()::requested);
     }
   }
 
@@ -114,11 +180,5 @@ public abstract class CliCommand implements Callable<Integer> {
   /** Reports something that works, but probably not as the user means it. */
   protected final void warn(String text) {
     note("warning: " + text);
-  }
-
-  /** The work of a command on a cluster. Returns the exit code. */
-  @FunctionalInterface
-  protected interface ClusterWork {
-    int run(Session cluster);
   }
 }

@@ -25,6 +25,20 @@ public final class CliError extends RuntimeException {
     return new CliError(ExitCodes.USAGE, "INVALID_ARGUMENT", message);
   }
 
+  /** The request is valid, but does not fit the state of the cluster. */
+  public static CliError precondition(String message) {
+    return new CliError(ExitCodes.PRECONDITION, "PRECONDITION_FAILED", message);
+  }
+
+  /** A leader or a broker does not answer. */
+  public static CliError noLeader(String message) {
+    return new CliError(ExitCodes.UNAVAILABLE, "NO_LEADER", message);
+  }
+
+  public static CliError outcomeUnknown(String message) {
+    return new CliError(ExitCodes.UNAVAILABLE, "OUTCOME_UNKNOWN", message);
+  }
+
   int exitCode() {
     return exitCode;
   }

@@ -70,22 +70,16 @@ public final class Converters {
     }
   }
 
-  /** A file or folder; see {@link HomePath}. */
-  public static final class File implements ITypeConverter<Path> {
-    @Override
-    public Path convert(String text) {
-      return HomePath.of(text);
-    }
-  }
-
-  /** Makes all whole numbers of the commands that were added so far use {@link Quantities}. */
-  public static void registerNumbers(CommandLine line) {
+  /** Sets the parsers of whole numbers, times and files for the commands that were added so far. */
+  public static void register(CommandLine line) {
     ITypeConverter<Long> wide = text -> parse(text, Quantities::count);
     ITypeConverter<Integer> narrow = text -> parse(text, Converters::integer);
     line.registerConverter(Long.class, wide)
         .registerConverter(long.class, wide)
         .registerConverter(Integer.class, narrow)
-        .registerConverter(int.class, narrow);
+        .registerConverter(int.class, narrow)
+        .registerConverter(Duration.class, new Length())
+        .registerConverter(Path.class, HomePath::of);
   }
 
   private static int integer(String text) {

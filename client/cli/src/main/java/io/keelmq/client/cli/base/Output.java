@@ -4,6 +4,7 @@ import io.keelmq.common.Json;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -45,6 +46,11 @@ public final class Output {
     } catch (IOException e) {
       throw failure(e);
     }
+  }
+
+  /** For picocli's help, whose colours must not be escaped. {@link #flush} reports a failure. */
+  public PrintWriter forHelp() {
+    return new PrintWriter(out, false, StandardCharsets.UTF_8);
   }
 
   public synchronized void flush() {

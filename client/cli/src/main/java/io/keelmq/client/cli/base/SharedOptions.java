@@ -90,7 +90,6 @@ public abstract class SharedOptions {
       paramLabel = "TIME",
       scope = ScopeType.INHERIT,
       defaultValue = "10s",
-      converter = Converters.Length.class,
       description =
           "time limit of a call, e.g. 500ms, 10s; default 10s; also how long to wait until a name"
               + " server answers, by default 2s")

@@ -42,9 +42,7 @@ public final class Stop {
       return;
     }
     try {
-      if (!finished.await(patience.toNanos(), TimeUnit.NANOSECONDS)) {
-        return;
-      }
+      var unused = finished.await(patience.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -4,6 +4,7 @@ import io.keelmq.common.Controls;
 import io.keelmq.common.Json;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Text rows with aligned columns. For one thread.
@@ -33,6 +34,30 @@ public final class Table {
   /** Gives the last row its form for {@code -o json}; see {@link CliCommand#printRows}. */
   public void orJson(Json object) {
     objects.add(object);
+  }
+
+  /**
+   * Adds a row whose form for {@code -o json} has the same cells, named as the heads in lower case.
+   *
+   * @param cells texts, whole numbers or lists of texts
+   * @return that object, to which the caller may add fields
+   */
+  public Json rowAndJson(Object... cells) {
+    var object = new Json();
+    for (int i = 0; i < cells.length; i++) {
+      String name = rows.get(0)[i].toLowerCase(Locale.ROOT);
+      if (cells[i] instanceof List<?> list) {
+        List<String> texts = list.stream().map(String::valueOf).toList();
+        object.putTexts(name, texts);
+        cells[i] = texts.isEmpty() ? "-" : String.join(",", texts);
+      } else if (cells[i] instanceof Number number) {
+        object.put(name, number.longValue());
+      } else {
+        object.put(name, cells[i].toString());
+      }
+    }
+    row(cells).orJson(object);
+    return object;
   }
 
   void printJson(Output out) {

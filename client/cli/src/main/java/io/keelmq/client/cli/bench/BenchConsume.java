@@ -4,9 +4,7 @@ import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.Consumer;
 import io.keelmq.client.ConsumerStats;
 import io.keelmq.client.Verdict;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Limits;
-import io.keelmq.client.cli.base.Session;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -60,25 +58,21 @@ final class BenchConsume extends SendingCommand {
   boolean prefill;
 
   @Override
-  public Integer call() {
+  protected void run() {
     check();
     Limits.check("--consumers", consumers, 1, 256);
     Limits.check("--threads", threads, 1, 256);
     Limits.check("--in-flight", inFlight, 1, 10_000);
-    return withCluster(this::measure);
-  }
 
-  private int measure(Session cluster) {
-    createTopic(cluster);
+    createTopic();
     if (prefill) {
-      fill(cluster, scope.countOr(DEFAULT_PREFILL));
+      fill(scope.countOr(DEFAULT_PREFILL));
     }
     long wanted = scope.countOr(prefill ? DEFAULT_PREFILL : Long.MAX_VALUE);
-    Supplier<ServerCost> readings = ServerCost.readings(cluster, console().clock());
+    Supplier<ServerCost> readings = ServerCost.readings(cluster(), console().clock());
     var tally = new Tally(console().clock());
     Consumer.Builder builder =
-        cluster
-            .client()
+        client()
             .consumer()
             .group(group)
             .topic(scope.topic)
@@ -89,7 +83,7 @@ final class BenchConsume extends SendingCommand {
                   tally.take(message);
                   return Verdict.ACK;
                 });
-    var progress = new Progress(console(), tally.messages::sum, () -> 0);
+
     var listening = new ArrayList<Consumer>();
     ServerCost before = readings.get();
     long began = System.nanoTime();
@@ -98,7 +92,10 @@ final class BenchConsume extends SendingCommand {
         listening.add(builder.open());
       }
       Duration limit = prefill ? null : DEFAULT_TIME;
-      progress.await(() -> tally.messages.sum() >= wanted || scope.isOver(began, limit));
+      await(
+          tally.messages::sum,
+          () -> 0,
+          () -> tally.messages.sum() >= wanted || scope.isOver(began, limit));
     } finally {
       // Returns when all pending acks are stored.
       listening.forEach(Consumer::close);
@@ -125,14 +122,13 @@ final class BenchConsume extends SendingCommand {
             .percentiles("latency_ms", tally.latencies.getIntervalHistogram(), 1)
             .clientCpu()
             .servers(after.brokers().size(), after.since(before), messages, tally.bytes.sum());
-    out().line(json() ? report.json() : report.text());
-    return ExitCodes.OK;
+    printResult(report.json(), report.text());
   }
 
-  private void fill(Session cluster, long messages) {
-    try (LoadRun run = load(cluster, 1, PREFILL_IN_FLIGHT, 0)) {
+  private void fill(long messages) {
+    try (LoadRun run = load(1, PREFILL_IN_FLIGHT, 0)) {
       run.start(messages);
-      new Progress(console(), run).await(run::finished);
+      await(run, () -> false);
       drain(run);
       requireReceipts(run, "filling the topic failed: ");
     }

@@ -1,10 +1,7 @@
 package io.keelmq.client.cli.bench;
 
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Limits;
-import io.keelmq.client.cli.base.Session;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -23,7 +20,6 @@ final class BenchProduce extends SendingCommand {
       names = "--warmup",
       paramLabel = "TIME",
       defaultValue = "3s",
-      converter = Converters.Length.class,
       description = "load before the measurement starts; default 3s")
   Duration warmUp;
 
@@ -46,7 +42,7 @@ final class BenchProduce extends SendingCommand {
   int inFlight;
 
   @Override
-  public Integer call() {
+  protected void run() {
     check();
     Limits.check("--producers", producers, 1, 256);
     Limits.check("--in-flight", inFlight, 1, 1_000_000);
@@ -54,23 +50,20 @@ final class BenchProduce extends SendingCommand {
     if (!(rate >= 0 && rate <= 1e9)) {
       throw CliError.usage("--rate " + rate + ": give messages per second, or 0 for full speed");
     }
-    return withCluster(this::measure);
-  }
 
-  private int measure(Session cluster) {
-    createTopic(cluster);
-    Supplier<ServerCost> readings = ServerCost.readings(cluster, console().clock());
-    try (LoadRun run = load(cluster, producers, inFlight, rate)) {
-      var progress = new Progress(console(), run);
+    createTopic();
+    Supplier<ServerCost> readings = ServerCost.readings(cluster(), console().clock());
+    try (LoadRun run = load(producers, inFlight, rate)) {
+
       run.start(Long.MAX_VALUE);
       long warmUpBegan = System.nanoTime();
-      progress.await(() -> run.finished() || System.nanoTime() - warmUpBegan >= warmUp.toNanos());
+      await(run, () -> System.nanoTime() - warmUpBegan >= warmUp.toNanos());
 
       ServerCost before = readings.get();
       long acknowledgedBefore = run.acknowledged();
       long began = System.nanoTime();
       run.record(scope.countOr(Long.MAX_VALUE));
-      progress.await(() -> run.finished() || scope.isOver(began, DEFAULT_TIME));
+      await(run, () -> scope.isOver(began, DEFAULT_TIME));
       drain(run);
       ServerCost after = readings.get();
 
@@ -78,7 +71,6 @@ final class BenchProduce extends SendingCommand {
       double took = BenchScope.seconds(began, run.lastReceiptNanos());
       report(run, messages, took, after, after.since(before));
       requireReceipts(run, run.failed() + " messages failed, the first one: ");
-      return ExitCodes.OK;
     }
   }
 
@@ -100,6 +92,6 @@ final class BenchProduce extends SendingCommand {
             .percentiles("latency_ms", latency)
             .clientCpu()
             .servers(after.brokers().size(), cost, messages, messages * size);
-    out().line(json() ? report.json() : report.text());
+    printResult(report.json(), report.text());
   }
 }

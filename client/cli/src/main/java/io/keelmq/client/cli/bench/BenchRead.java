@@ -6,8 +6,6 @@ import io.keelmq.client.Reader;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
-import io.keelmq.client.cli.base.Session;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -37,18 +35,11 @@ final class BenchRead extends CliCommand {
   boolean follow;
 
   @Override
-  public Integer call() {
+  protected void run() {
     scope.check();
     StartAt start = Converters.startAt("--from", from, console().clock());
-    return withCluster(
-        cluster -> {
-          measure(cluster, start);
-          return ExitCodes.OK;
-        });
-  }
 
-  private void measure(Session cluster, StartAt start) {
-    Supplier<ServerCost> readings = ServerCost.readings(cluster, console().clock());
+    Supplier<ServerCost> readings = ServerCost.readings(cluster(), console().clock());
     var waits = new Histogram(MAX_WAIT_NANOS, 3);
     long most = scope.countOr(Long.MAX_VALUE);
     long messages = 0;
@@ -59,7 +50,7 @@ final class BenchRead extends CliCommand {
     long first = 0;
     long last = began;
     Reader.Builder reading =
-        cluster.client().reader(scope.topic).from(start).follow(follow).maxPoll(MAX_POLL);
+        client().reader(scope.topic).from(start).follow(follow).maxPoll(MAX_POLL);
     try (Reader source = reading.open()) {
       while (messages < most && !console().stop().requested() && !scope.isOver(began, null)) {
         long asked = System.nanoTime();
@@ -96,6 +87,6 @@ final class BenchRead extends CliCommand {
             .percentiles("poll_ms", waits)
             .clientCpu()
             .servers(after.brokers().size(), after.since(before), messages, 0);
-    out().line(json() ? report.json() : report.text());
+    printResult(report.json(), report.text());
   }
 }

@@ -146,8 +146,8 @@ final class BenchReport {
   }
 
   /** One object. */
-  String json() {
-    return json.toString();
+  Json json() {
+    return json;
   }
 
   /** A line for each figure. */

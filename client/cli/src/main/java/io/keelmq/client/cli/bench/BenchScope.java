@@ -22,11 +22,7 @@ final class BenchScope {
       description = "number of messages to measure")
   Long count;
 
-  @Option(
-      names = "--seconds",
-      paramLabel = "TIME",
-      converter = Converters.Length.class,
-      description = "how long to measure, e.g. 10s")
+  @Option(names = "--seconds", paramLabel = "TIME", description = "how long to measure, e.g. 10s")
   Duration time;
 
   void check() {

@@ -4,16 +4,17 @@ import io.keelmq.client.RequestRejected;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
-import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Limits;
-import io.keelmq.client.cli.base.Session;
+import io.keelmq.client.cli.base.ProgressLine;
 import io.keelmq.common.Durations;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -24,6 +25,7 @@ abstract class SendingCommand extends CliCommand {
   static final Duration DEFAULT_TIME = Duration.ofSeconds(10);
 
   private static final Duration DRAIN = Duration.ofSeconds(30);
+  private static final Duration POLL = Duration.ofMillis(20);
   private static final long BUFFER_BYTES = 64L << 20;
 
   @Mixin BenchScope scope;
@@ -49,10 +51,9 @@ abstract class SendingCommand extends CliCommand {
     Limits.check("--queues", queues, 1, 1_024);
   }
 
-  void createTopic(Session cluster) {
+  void createTopic() {
     try {
-      cluster
-          .admin()
+      admin()
           .createTopic(
               Topic.newBuilder()
                   .setTopic(scope.topic)
@@ -68,10 +69,39 @@ abstract class SendingCommand extends CliCommand {
     }
   }
 
-  LoadRun load(Session cluster, int producers, int inFlight, double perSecond) {
+  LoadRun load(int producers, int inFlight, double perSecond) {
     return new LoadRun(
         new LoadRun.Settings(scope.topic, (int) size, inFlight, perSecond),
-        Stream.generate(() -> cluster.openProducer(BUFFER_BYTES, DRAIN)).limit(producers).toList());
+        Stream.generate(() -> cluster().openProducer(BUFFER_BYTES, DRAIN))
+            .limit(producers)
+            .toList());
+  }
+
+  /**
+   * Returns when the condition holds, or the user stops the command. Shows the progress meanwhile.
+   */
+  void await(LongSupplier messages, LongSupplier failed, BooleanSupplier isOver) {
+    long before = messages.getAsLong();
+    long began = System.nanoTime();
+    var line =
+        ProgressLine.start(
+            console(),
+            () -> {
+              long count = messages.getAsLong();
+              double perSecond = (count - before) / BenchScope.seconds(began, System.nanoTime());
+              return "%,d messages, %,.0f/s, %d failed"
+                  .formatted(count, perSecond, failed.getAsLong());
+            });
+    try (line) {
+      while (!isOver.getAsBoolean() && !console().stop().requested()) {
+        LockSupport.parkNanos(POLL.toNanos());
+      }
+    }
+  }
+
+  /** The same for a load, which may also end by itself. */
+  void await(LoadRun run, BooleanSupplier isOver) {
+    await(run::acknowledged, run::failed, () -> run.finished() || isOver.getAsBoolean());
   }
 
   /** Stops sending, and waits for the last receipts. */
@@ -83,16 +113,10 @@ abstract class SendingCommand extends CliCommand {
   void requireReceipts(LoadRun run, String prefix) {
     Throwable failure = run.firstFailure();
     if (failure != null) {
-      throw new CliError(
-          FailureMessages.exitCode(failure),
-          FailureMessages.code(failure),
-          prefix + FailureMessages.line(failure, root().endpoints()),
-          failure);
+      throw failure(prefix, failure);
     }
     if (run.pending() > 0) {
-      throw new CliError(
-          ExitCodes.UNAVAILABLE,
-          "OUTCOME_UNKNOWN",
+      throw CliError.outcomeUnknown(
           "some messages had no receipt %s after the last send: see `keelmq cluster status`"
               .formatted(Durations.text(DRAIN)));
     }

@@ -4,7 +4,6 @@ import io.keelmq.client.ClusterStatus.GroupState;
 import io.keelmq.client.ClusterStatus.ReplicaState;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.ParentCommand;
@@ -63,7 +62,6 @@ public final class BackupCommand extends ParentCommand {
 
     @Option(
         names = "--base",
-        converter = Converters.File.class,
         paramLabel = "FOLDER",
         description = "an earlier backup: its unchanged files are linked instead of downloaded")
     Optional<Path> base = Optional.empty();
@@ -86,7 +84,6 @@ public final class BackupCommand extends ParentCommand {
         names = "--limit",
         paramLabel = "TIME",
         defaultValue = "6h",
-        converter = Converters.Length.class,
         description = "time limit for the whole backup; default 6h")
     Duration limit;
 
@@ -96,17 +93,13 @@ public final class BackupCommand extends ParentCommand {
     private final Map<String, Earlier> earlier = new TreeMap<>();
 
     @Override
-    public Integer call() {
+    protected void run() {
       base.ifPresent(this::readBase);
-      return withCluster(
-          cluster -> {
-            try {
-              create(cluster.topology());
-            } catch (IOException e) {
-              throw failed("no backup was made", e);
-            }
-            return ExitCodes.OK;
-          });
+      try {
+        create(topology());
+      } catch (IOException e) {
+        throw failed("no backup was made", e);
+      }
     }
 
     private void readBase(Path backup) {
@@ -242,9 +235,7 @@ public final class BackupCommand extends ParentCommand {
     }
 
     private CliError notReady(String group) {
-      return new CliError(
-          ExitCodes.UNAVAILABLE,
-          "NO_LEADER",
+      return CliError.noLeader(
           "no replica%s of %s is ready: see `keelmq doctor`"
               .formatted(node.isEmpty() ? "" : " " + node, group));
     }
@@ -265,25 +256,19 @@ public final class BackupCommand extends ParentCommand {
 
     private void print(Path backup, BackupManifest manifest) throws IOException {
       long shared = sharedBytes(backup, manifest);
-      if (json()) {
-        Json object = BackupCommand.json(backup, manifest);
-        out().line((base.isPresent() ? object.put("shared_bytes", shared) : object));
-      } else {
-        out()
-            .line(
-                "group %s of cluster %s up to log entry %d, from %s: %d files, %.1f MB%s, in %s"
-                    .formatted(
-                        manifest.brokerGroup(),
-                        manifest.clusterId(),
-                        manifest.index(),
-                        manifest.node(),
-                        manifest.files().size(),
-                        manifest.bytes() / 1e6,
-                        base.isPresent()
-                            ? " (%.1f MB shared with the base)".formatted(shared / 1e6)
-                            : "",
-                        backup));
-      }
+      Json object = BackupCommand.json(backup, manifest);
+      printResult(
+          base.isPresent() ? object.put("shared_bytes", shared) : object,
+          "group %s of cluster %s up to log entry %d, from %s: %d files, %.1f MB%s, in %s"
+              .formatted(
+                  manifest.brokerGroup(),
+                  manifest.clusterId(),
+                  manifest.index(),
+                  manifest.node(),
+                  manifest.files().size(),
+                  manifest.bytes() / 1e6,
+                  base.isPresent() ? " (%.1f MB shared with the base)".formatted(shared / 1e6) : "",
+                  backup));
     }
   }
 
@@ -295,13 +280,13 @@ public final class BackupCommand extends ParentCommand {
     Path folder;
 
     @Override
-    public Integer call() {
+    protected void run() {
       try {
         boolean sound = true;
         for (Path backup : BackupSet.folders(folder)) {
           sound &= verify(backup);
         }
-        return sound ? ExitCodes.OK : ExitCodes.FAILED;
+        exitWith(sound ? ExitCodes.OK : ExitCodes.FAILED);
       } catch (IOException e) {
         throw failed("the backup cannot be used", e);
       }
@@ -359,7 +344,7 @@ public final class BackupCommand extends ParentCommand {
     @Mixin NewCluster cluster;
 
     @Override
-    public Integer call() {
+    protected void run() {
       BackupRestorer restorer = BackupRestorer.find().orElseThrow(NewCluster::noBrokerLibrary);
       Layout layout = cluster.layout();
       var progress = ProgressLine.start(console(), () -> "restoring: " + written(cluster.target));
@@ -370,7 +355,7 @@ public final class BackupCommand extends ParentCommand {
       } catch (IOException e) {
         throw failed("nothing was restored", e);
       }
-      return printResult(cluster.json(), cluster.text());
+      printResult(cluster.json(), cluster.text());
     }
   }
 

@@ -5,7 +5,6 @@ import io.keelmq.client.ClusterStatus.GroupState;
 import io.keelmq.client.ClusterStatus.ReplicaState;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Json;
 import io.keelmq.route.BrokerGroupLeadership;
@@ -35,23 +34,19 @@ final class BalanceCommand extends CliCommand {
   boolean dryRun;
 
   @Override
-  public Integer call() {
-    return withCluster(
-        cluster -> {
-          var groups = new GroupsOf(cluster);
-          List<BrokerGroupLeadership> now = groups.poll();
-          if (dryRun) {
-            LeaderTransfers.plan(now).forEach(this::print);
-          } else {
-            now = new LeaderTransfers(groups).run(now, this::print);
-            if (!json()) {
-              out().line(counts(now));
-            }
-          }
-          out().flush();
-          requireWhole(now);
-          return ExitCodes.OK;
-        });
+  protected void run() {
+    var groups = new GroupsOf(cluster());
+    List<BrokerGroupLeadership> now = groups.poll();
+    if (dryRun) {
+      LeaderTransfers.plan(now).forEach(this::print);
+    } else {
+      now = new LeaderTransfers(groups).run(now, this::print);
+      if (!json()) {
+        out().line(counts(now));
+      }
+    }
+    out().flush();
+    requireWhole(now);
   }
 
   private void print(Transfer transfer) {
@@ -88,10 +83,7 @@ final class BalanceCommand extends CliCommand {
             .map(group -> "group %s: %s".formatted(group.group(), group.problem()))
             .collect(Collectors.joining("; "));
     if (!problems.isEmpty()) {
-      throw new CliError(
-          ExitCodes.UNAVAILABLE,
-          "NO_LEADER",
-          problems + ": these groups keep their leaders, run this again later");
+      throw CliError.noLeader(problems + ": these groups keep their leaders, run this again later");
     }
   }
 

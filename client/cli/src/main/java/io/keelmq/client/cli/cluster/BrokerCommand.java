@@ -1,9 +1,7 @@
 package io.keelmq.client.cli.cluster;
 
-import io.keelmq.client.Admin;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.ParentCommand;
@@ -39,49 +37,33 @@ public final class BrokerCommand extends ParentCommand {
     @Option(names = "--node", paramLabel = "NODE", description = "only this broker; default: all")
     String only;
 
-    /** Prints JSON at once, and adds rows to the table otherwise. */
-    abstract void show(Admin admin, String node, String address, Table table);
+    /** Adds the rows of one broker to the table. */
+    abstract void show(String node, String address, Table table);
 
     /**
      * @param heads none: the lines are JSON in either form
      */
-    int showAll(String... heads) {
-      return withCluster(
-          cluster -> {
-            Admin admin = cluster.admin();
-            var table = new Table(heads);
-            BrokerAnswers<String> asked =
-                BrokerAnswers.ask(
-                    admin,
-                    node -> only == null || only.equals(node),
-                    (node, address) -> {
-                      show(admin, node, address, table);
-                      return address;
-                    });
-            if (!json() && heads.length > 0 && !asked.answers().isEmpty()) {
-              table.print(out());
-            }
-            if (only != null && asked.answers().isEmpty()) {
-              throw unavailable("broker " + only + " does not answer, or is not in this cluster");
-            }
-            if (!asked.silent().isEmpty()) {
-              throw unavailable(
-                  "the list is not complete, because these brokers did not answer: "
-                      + String.join(", ", asked.silent()));
-            }
-            return ExitCodes.OK;
-          });
-    }
+    void showAll(String... heads) {
 
-    private static CliError unavailable(String problem) {
-      return new CliError(ExitCodes.UNAVAILABLE, "NO_LEADER", problem);
-    }
-
-    void add(Table table, Json object, Object... cells) {
-      if (json()) {
-        out().line(object);
-      } else {
-        table.row(cells);
+      var table = new Table(heads);
+      BrokerAnswers<String> asked =
+          BrokerAnswers.ask(
+              admin(),
+              node -> only == null || only.equals(node),
+              (node, address) -> {
+                show(node, address, table);
+                return address;
+              });
+      if (heads.length > 0 && !asked.answers().isEmpty()) {
+        printRows(table);
+      }
+      if (only != null && asked.answers().isEmpty()) {
+        throw CliError.noLeader("broker " + only + " does not answer, or is not in this cluster");
+      }
+      if (!asked.silent().isEmpty()) {
+        throw CliError.noLeader(
+            "the list is not complete, because these brokers did not answer: "
+                + String.join(", ", asked.silent()));
       }
     }
   }
@@ -89,32 +71,33 @@ public final class BrokerCommand extends ParentCommand {
   @Command(name = "list", description = "Shows the version, uptime, CPU and memory of each broker.")
   static final class ListAll extends OfBrokers {
     @Override
-    public Integer call() {
-      return showAll("NODE", "ADDRESS", "VERSION", "UPTIME", "BUSY_CORES", "MEMORY", "HEAP");
+    protected void run() {
+      showAll("NODE", "ADDRESS", "VERSION", "UPTIME", "BUSY_CORES", "MEMORY", "HEAP");
     }
 
     @Override
-    void show(Admin admin, String node, String address, Table table) {
-      ServerProcess its = admin.describeServer(address, false).getProcess();
-      add(
-          table,
-          new Json()
-              .put("node", node)
-              .put("client_address", address)
-              .put("software_version", its.getSoftwareVersion())
-              .put("uptime_ms", its.getUptimeMillis())
-              .put("cores", its.getCores())
-              .put("busy_cores", its.getBusyCores())
-              .put("resident_bytes", its.getResidentBytes())
-              .put("heap_bytes", its.getHeapBytes())
-              .put("max_heap_bytes", its.getMaxHeapBytes()),
-          node,
-          address,
-          its.getSoftwareVersion(),
-          Durations.text(Duration.ofSeconds(its.getUptimeMillis() / 1_000)),
-          String.format(Locale.ROOT, "%.2f of %d", its.getBusyCores(), its.getCores()),
-          Sizes.text(its.getResidentBytes()),
-          Sizes.text(its.getHeapBytes()) + " of " + Sizes.text(its.getMaxHeapBytes()));
+    void show(String node, String address, Table table) {
+      ServerProcess its = admin().describeServer(address, false).getProcess();
+      table
+          .row(
+              node,
+              address,
+              its.getSoftwareVersion(),
+              Durations.text(Duration.ofSeconds(its.getUptimeMillis() / 1_000)),
+              String.format(Locale.ROOT, "%.2f of %d", its.getBusyCores(), its.getCores()),
+              Sizes.text(its.getResidentBytes()),
+              Sizes.text(its.getHeapBytes()) + " of " + Sizes.text(its.getMaxHeapBytes()))
+          .orJson(
+              new Json()
+                  .put("node", node)
+                  .put("client_address", address)
+                  .put("software_version", its.getSoftwareVersion())
+                  .put("uptime_ms", its.getUptimeMillis())
+                  .put("cores", its.getCores())
+                  .put("busy_cores", its.getBusyCores())
+                  .put("resident_bytes", its.getResidentBytes())
+                  .put("heap_bytes", its.getHeapBytes())
+                  .put("max_heap_bytes", its.getMaxHeapBytes()));
     }
   }
 
@@ -125,25 +108,18 @@ public final class BrokerCommand extends ParentCommand {
     boolean all;
 
     @Override
-    public Integer call() {
-      return showAll("NODE", "KEY", "VALUE");
+    protected void run() {
+      showAll("NODE", "KEY", "VALUE");
     }
 
     @Override
-    void show(Admin admin, String node, String address, Table table) {
+    void show(String node, String address, Table table) {
       for (ServerProcess.Setting each :
-          admin.describeServer(address, false).getProcess().getSettingsList()) {
+          admin().describeServer(address, false).getProcess().getSettingsList()) {
         if (all || !each.getIsDefault()) {
-          add(
-              table,
-              new Json()
-                  .put("node", node)
-                  .put("key", each.getKey())
-                  .put("value", each.getValue())
-                  .put("default", each.getIsDefault()),
-              node,
-              each.getKey(),
-              each.getValue());
+          table
+              .rowAndJson(node, each.getKey(), each.getValue())
+              .put("default", each.getIsDefault());
         }
       }
     }
@@ -156,38 +132,38 @@ public final class BrokerCommand extends ParentCommand {
     boolean producers;
 
     @Override
-    public Integer call() {
-      return showAll(
-          "NODE", "ADDRESS", "PROTOCOL", "USER", "PRODUCES", "CONSUMES", "OPENED", "CLIENT");
+    protected void run() {
+      showAll("NODE", "ADDRESS", "PROTOCOL", "USER", "PRODUCES", "CONSUMES", "OPENED", "CLIENT");
     }
 
     @Override
-    void show(Admin admin, String node, String address, Table table) {
-      ListConnectionsResponse all = admin.connections(address);
+    void show(String node, String address, Table table) {
+      ListConnectionsResponse all = admin().connections(address);
       for (OpenConnection each : all.getConnectionsList()) {
         if (!producers || each.getProduces()) {
           String opened = MessageWriter.time(each.getOpenedMillis());
-          add(
-              table,
-              new Json()
-                  .put("node", node)
-                  .put("address", each.getAddress())
-                  .put("protocol", each.getProtocol())
-                  .put("user", each.getUser())
-                  .put("produces", each.getProduces())
-                  .put("consumes", each.getConsumes())
-                  .put("open_time", opened)
-                  .put("last_call_time", MessageWriter.time(each.getCalledMillis()))
-                  .put("client_id", each.getClientId())
-                  .put("client", each.getClient()),
-              node,
-              each.getAddress(),
-              each.getProtocol(),
-              each.getUser().isEmpty() ? "-" : each.getUser(),
-              each.getProduces() ? "yes" : "no",
-              each.getConsumes() ? "yes" : "no",
-              opened,
-              (each.getClient() + " " + each.getClientId()).strip());
+          table
+              .row(
+                  node,
+                  each.getAddress(),
+                  each.getProtocol(),
+                  each.getUser().isEmpty() ? "-" : each.getUser(),
+                  each.getProduces() ? "yes" : "no",
+                  each.getConsumes() ? "yes" : "no",
+                  opened,
+                  (each.getClient() + " " + each.getClientId()).strip())
+              .orJson(
+                  new Json()
+                      .put("node", node)
+                      .put("address", each.getAddress())
+                      .put("protocol", each.getProtocol())
+                      .put("user", each.getUser())
+                      .put("produces", each.getProduces())
+                      .put("consumes", each.getConsumes())
+                      .put("open_time", opened)
+                      .put("last_call_time", MessageWriter.time(each.getCalledMillis()))
+                      .put("client_id", each.getClientId())
+                      .put("client", each.getClient()));
         }
       }
       if (all.getTotal() > all.getConnectionsCount()) {
@@ -211,15 +187,15 @@ public final class BrokerCommand extends ParentCommand {
     int max;
 
     @Override
-    public Integer call() {
+    protected void run() {
       Limits.check("--max", max, 1, 1_000);
-      return showAll();
+      showAll();
     }
 
     @Override
-    void show(Admin admin, String node, String address, Table table) {
+    void show(String node, String address, Table table) {
       String start = new Json().put("node", node).toString().replaceFirst("}$", ",");
-      ReadAuditResponse log = admin.readAudit(address, max);
+      ReadAuditResponse log = admin().readAudit(address, max);
       log.getLinesList().stream()
           .filter(line -> line.startsWith("{"))
           .forEach(line -> out().line(start + line.substring(1)));

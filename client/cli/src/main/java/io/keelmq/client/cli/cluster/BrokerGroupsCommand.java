@@ -5,7 +5,6 @@ import io.keelmq.client.ClusterStatus.GroupState;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Confirmation;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Previews;
 import io.keelmq.client.cli.base.Table;
@@ -36,36 +35,33 @@ import picocli.CommandLine.Parameters;
 final class BrokerGroupsCommand extends CliCommand {
 
   @Override
-  public Integer call() {
-    return withCluster(
-        cluster -> {
-          List<BrokerGroup> groups =
-              cluster.topology().list().stream().filter(group -> !group.getRemoved()).toList();
-          ClusterStatus status = cluster.topology().status();
-          var table = new Table("NUMBER", "GROUP", "LEADER", "NODES", "STATE");
-          for (BrokerGroup group : groups) {
-            Optional<GroupState> state =
-                status.groups().stream()
-                    .filter(its -> its.route().getBrokerGroup().equals(group.getBrokerGroup()))
-                    .findFirst();
-            String leader = state.map(its -> its.route().getLeaderNode()).orElse("");
-            List<String> nodes = state.map(BrokerGroupsCommand::nodes).orElse(List.of());
-            table
-                .row(
-                    group.getNumber(),
-                    group.getBrokerGroup(),
-                    leader.isEmpty() ? "-" : leader,
-                    String.join(",", nodes),
-                    group.getLeaving() ? "leaving" : group.getDrained() ? "drained" : "open")
-                .orJson(
-                    numbered(group)
-                        .put("leader_node", leader)
-                        .putTexts("nodes", nodes)
-                        .put("drained", group.getDrained())
-                        .put("leaving", group.getLeaving()));
-          }
-          return printRows(table);
-        });
+  protected void run() {
+    List<BrokerGroup> groups =
+        topology().list().stream().filter(group -> !group.getRemoved()).toList();
+    ClusterStatus status = topology().status();
+    var table = new Table("NUMBER", "GROUP", "LEADER", "NODES", "STATE");
+    for (BrokerGroup group : groups) {
+      Optional<GroupState> state =
+          status.groups().stream()
+              .filter(its -> its.route().getBrokerGroup().equals(group.getBrokerGroup()))
+              .findFirst();
+      String leader = state.map(its -> its.route().getLeaderNode()).orElse("");
+      List<String> nodes = state.map(BrokerGroupsCommand::nodes).orElse(List.of());
+      table
+          .row(
+              group.getNumber(),
+              group.getBrokerGroup(),
+              leader.isEmpty() ? "-" : leader,
+              String.join(",", nodes),
+              group.getLeaving() ? "leaving" : group.getDrained() ? "drained" : "open")
+          .orJson(
+              numbered(group)
+                  .put("leader_node", leader)
+                  .putTexts("nodes", nodes)
+                  .put("drained", group.getDrained())
+                  .put("leaving", group.getLeaving()));
+    }
+    printRows(table);
   }
 
   private static Json numbered(BrokerGroup group) {
@@ -119,22 +115,18 @@ final class BrokerGroupsCommand extends CliCommand {
         names = "--wait",
         paramLabel = "TIME",
         defaultValue = "60s",
-        converter = Converters.Length.class,
         description = "how long to wait until the group has a leader; default 60s")
     Duration wait;
 
     @Override
-    public Integer call() {
+    protected void run() {
       checkSize(nodes, replicas);
-      return withCluster(
-          cluster -> {
-            BrokerGroup added = cluster.topology().create(group, nodes, replicas, wait);
-            StandbyCommand.extendTo(cluster, group, wait);
-            return printResult(
-                numbered(added),
-                "group %s is number %d of the cluster"
-                    .formatted(added.getBrokerGroup(), added.getNumber()));
-          });
+      BrokerGroup added = topology().create(group, nodes, replicas, wait);
+      StandbyCommand.extendTo(cluster(), group, wait);
+      printResult(
+          numbered(added),
+          "group %s is number %d of the cluster"
+              .formatted(added.getBrokerGroup(), added.getNumber()));
     }
   }
 
@@ -151,16 +143,12 @@ final class BrokerGroupsCommand extends CliCommand {
     boolean undo;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            BrokerGroup changed = cluster.topology().drain(group, !undo);
-            return printResult(
-                numbered(changed).put("drained", changed.getDrained()),
-                "%s is %s: queues move in the background"
-                    .formatted(
-                        changed.getBrokerGroup(), changed.getDrained() ? "drained" : "open"));
-          });
+    protected void run() {
+      BrokerGroup changed = topology().drain(group, !undo);
+      printResult(
+          numbered(changed).put("drained", changed.getDrained()),
+          "%s is %s: queues move in the background"
+              .formatted(changed.getBrokerGroup(), changed.getDrained() ? "drained" : "open"));
     }
   }
 
@@ -184,34 +172,30 @@ final class BrokerGroupsCommand extends CliCommand {
         names = "--wait",
         paramLabel = "TIME",
         defaultValue = "60s",
-        converter = Converters.Length.class,
         description = "how long to wait for moves and consumers; default 60s")
     Duration wait;
 
     @Mixin Confirmation confirmation;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            if (force && !confirmation.isGiven()) {
-              new Previews(cluster).ofRemoval(group).ifPresent(confirmation::ask);
-            }
-            long startNanos = System.nanoTime();
-            BrokerGroup now = cluster.topology().removeGroup(group, force);
-            while (!now.getRemoved()
-                && !console().stop().requested()
-                && Duration.ofNanos(System.nanoTime() - startNanos).compareTo(wait) < 0) {
-              LockSupport.parkNanos(POLL_NANOS);
-              now = cluster.topology().removeGroup(group, force);
-            }
-            printResult(
-                numbered(now)
-                    .put("removed", now.getRemoved())
-                    .putTexts("waits_for", now.getWaitsForList()),
-                text(now));
-            return now.getRemoved() ? ExitCodes.OK : ExitCodes.PRECONDITION;
-          });
+    protected void run() {
+      if (force && !confirmation.isGiven()) {
+        new Previews(cluster()).ofRemoval(group).ifPresent(confirmation::ask);
+      }
+      long startNanos = System.nanoTime();
+      BrokerGroup now = topology().removeGroup(group, force);
+      while (!now.getRemoved()
+          && !console().stop().requested()
+          && Duration.ofNanos(System.nanoTime() - startNanos).compareTo(wait) < 0) {
+        LockSupport.parkNanos(POLL_NANOS);
+        now = topology().removeGroup(group, force);
+      }
+      printResult(
+          numbered(now)
+              .put("removed", now.getRemoved())
+              .putTexts("waits_for", now.getWaitsForList()),
+          text(now));
+      exitWith(now.getRemoved() ? ExitCodes.OK : ExitCodes.PRECONDITION);
     }
 
     private String text(BrokerGroup now) {

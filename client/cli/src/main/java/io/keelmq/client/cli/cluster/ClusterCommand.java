@@ -7,7 +7,6 @@ import io.keelmq.client.InitResult;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.ParentCommand;
@@ -77,12 +76,11 @@ public final class ClusterCommand extends ParentCommand {
         names = "--wait",
         paramLabel = "TIME",
         defaultValue = "60s",
-        converter = Converters.Length.class,
         description = "how long to wait for the replicas to start; default 60s")
     Duration wait;
 
     @Override
-    public Integer call() {
+    protected void run() {
       BrokerGroupsCommand.checkSize(nodes, replicas);
       if (wait.isZero()) {
         throw CliError.usage("--wait 0: give a time above zero, e.g. 60s");
@@ -90,7 +88,6 @@ public final class ClusterCommand extends ParentCommand {
       try (Session cluster = root().connect()) {
         reportSilence(cluster);
         print(cluster.topology().init(group, nodes, replicas, wait));
-        return ExitCodes.OK;
       } catch (Unavailable e) {
         // The usual advice for NOT_INITIALIZED is to run this command.
         throw new CliError(
@@ -162,19 +159,15 @@ public final class ClusterCommand extends ParentCommand {
     String only;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            ClusterStatus status = selected(cluster.topology().statusOfAllVoters());
-            if (json()) {
-              out().line(StatusJson.of(status));
-            } else {
-              new StatusTables(out()).print(status);
-            }
-            out().flush();
-            judge(status);
-            return ExitCodes.OK;
-          });
+    protected void run() {
+      ClusterStatus status = selected(topology().statusOfAllVoters());
+      if (json()) {
+        out().line(StatusJson.of(status));
+      } else {
+        new StatusTables(out()).print(status);
+      }
+      out().flush();
+      judge(status);
     }
 
     private ClusterStatus selected(ClusterStatus all) {
@@ -226,9 +219,7 @@ public final class ClusterCommand extends ParentCommand {
               "NOT_INITIALIZED",
               "group %s is not initialized: %s".formatted(name, advice));
         }
-        throw new CliError(
-            ExitCodes.UNAVAILABLE,
-            "NO_LEADER",
+        throw CliError.noLeader(
             "group %s has no leader: a majority of its replicas must run and reach each other"
                 .formatted(name));
       }
@@ -240,9 +231,7 @@ public final class ClusterCommand extends ParentCommand {
               .filter(ReplicaState::reachable)
               .map(replica -> replica.route().getNode())
               .toList();
-      return new CliError(
-          ExitCodes.UNAVAILABLE,
-          "NO_LEADER",
+      return CliError.noLeader(
           "no broker of group %s reports to the name servers: %s"
               .formatted(
                   group.route().getBrokerGroup(),
@@ -265,14 +254,11 @@ public final class ClusterCommand extends ParentCommand {
     String node;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            TransferLeadershipResponse now = cluster.topology().transfer(brokerGroup.name, node);
-            return printResult(
-                new Json().put("leader_node", now.getLeaderNode()).put("term", now.getTerm()),
-                "%s leads in term %d".formatted(now.getLeaderNode(), now.getTerm()));
-          });
+    protected void run() {
+      TransferLeadershipResponse now = topology().transfer(brokerGroup.name, node);
+      printResult(
+          new Json().put("leader_node", now.getLeaderNode()).put("term", now.getTerm()),
+          "%s leads in term %d".formatted(now.getLeaderNode(), now.getTerm()));
     }
   }
 

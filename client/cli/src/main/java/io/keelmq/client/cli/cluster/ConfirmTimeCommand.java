@@ -1,6 +1,5 @@
 package io.keelmq.client.cli.cluster;
 
-import io.keelmq.client.Admin;
 import io.keelmq.client.ClusterStatus;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.cli.base.CliCommand;
@@ -25,12 +24,9 @@ final class ConfirmTimeCommand extends CliCommand {
   @Mixin Confirmation confirmation;
 
   @Override
-  public Integer call() {
-    return withCluster(cluster -> confirm(cluster.admin()));
-  }
+  protected void run() {
 
-  private int confirm(Admin admin) {
-    ClusterStatus status = admin.clusterStatus();
+    ClusterStatus status = admin().clusterStatus();
     status.groups().forEach(ConfirmTimeCommand::requireLeader);
     List<UnconfirmedTime> times = UnconfirmedTime.of(status);
     if (!json()) {
@@ -39,8 +35,8 @@ final class ConfirmTimeCommand extends CliCommand {
     if (times.stream().anyMatch(UnconfirmedTime::deletesMessages)) {
       confirmation.ask("deletes " + UnconfirmedTime.count(times));
     }
-    times.forEach(time -> admin.confirmTime(time.brokerGroup()));
-    return printResult(
+    times.forEach(time -> admin().confirmTime(time.brokerGroup()));
+    printResult(
         new Json().putObjects("groups", times, ConfirmTimeCommand::json),
         times.isEmpty()
             ? "no skipped time waits for a confirmation"

@@ -3,11 +3,10 @@ package io.keelmq.client.cli.cluster;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
-import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
+import io.keelmq.client.cli.base.Topology;
 import io.keelmq.client.doctor.Examination;
 import io.keelmq.client.doctor.Finding;
 import io.keelmq.client.doctor.ProductionExamination;
@@ -46,7 +45,6 @@ public final class DoctorCommand extends CliCommand {
       names = "--pause",
       paramLabel = "TIME",
       defaultValue = "2s",
-      converter = Converters.Length.class,
       description = "pause between checks, of which there are up to three; default 2s")
   Duration pause;
 
@@ -56,25 +54,23 @@ public final class DoctorCommand extends CliCommand {
   boolean production;
 
   @Override
-  public Integer call() {
-    try (Session cluster = root().connect()) {
-      awaitNameServer(cluster);
+  protected void run() {
+    try {
+      Topology topology = topology();
       var time = new CheckTime(console().clock(), root().timeout(), pause);
       Examination examination =
           Examination.by(
-              cluster.topology().probe(console().clock()),
-              this::awaitNextPoll,
-              time::allowsAnother);
+              topology.probe(console().clock()), this::awaitNextPoll, time::allowsAnother);
       var findings = new ArrayList<>(examination.findings());
       if (production) {
         findings.addAll(
             ProductionExamination.of(
                 examination.observation().status(),
-                address -> cluster.admin().describeServer(address, false)));
+                address -> admin().describeServer(address, false)));
       }
       boolean sound = findings.stream().noneMatch(finding -> finding.severity().needsAction());
       print(examination, findings, sound);
-      return sound ? ExitCodes.OK : NEEDS_ACTION;
+      exitWith(sound ? ExitCodes.OK : NEEDS_ACTION);
     } catch (KeelException e) {
       throw new CliError(
           COULD_NOT_CHECK,

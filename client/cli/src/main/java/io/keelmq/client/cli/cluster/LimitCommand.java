@@ -3,7 +3,6 @@ package io.keelmq.client.cli.cluster;
 import io.keelmq.client.ClusterStatus;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.cli.base.CliCommand;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.client.doctor.ReportedLimit;
@@ -24,11 +23,8 @@ public final class LimitCommand extends ParentCommand {
   @Command(name = "list", description = "Lists the limits with their use.")
   static final class ListAll extends CliCommand {
     @Override
-    public Integer call() {
-      return withCluster(cluster -> list(cluster.admin().clusterStatus()));
-    }
-
-    private int list(ClusterStatus status) {
+    protected void run() {
+      ClusterStatus status = admin().clusterStatus();
       List<ReportedLimit> limits = ReportedLimit.of(status);
       print(limits);
       List<String> silent =
@@ -42,7 +38,6 @@ public final class LimitCommand extends ParentCommand {
             "no leader reports the limits of "
                 + (silent.isEmpty() ? "any broker group" : String.join(", ", silent)));
       }
-      return ExitCodes.OK;
     }
 
     private void print(List<ReportedLimit> limits) {
@@ -78,14 +73,11 @@ public final class LimitCommand extends ParentCommand {
     long value;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            cluster.admin().setLimit(name, value);
-            return printResult(
-                new Json().put("name", name).put("limit", value),
-                "set the limit " + name + " to " + value);
-          });
+    protected void run() {
+      admin().setLimit(name, value);
+      printResult(
+          new Json().put("name", name).put("limit", value),
+          "set the limit " + name + " to " + value);
     }
   }
 }

@@ -3,8 +3,6 @@ package io.keelmq.client.cli.cluster;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Durations;
 import io.keelmq.common.HostPort;
@@ -58,9 +56,7 @@ abstract class MemberChangeCommand extends CliCommand {
         return now;
       }
       if (System.nanoTime() - deadlineNanos >= 0) {
-        throw new CliError(
-            ExitCodes.UNAVAILABLE,
-            "OUTCOME_UNKNOWN",
+        throw CliError.outcomeUnknown(
             "%s after %s: the change continues, `keelmq cluster status` shows its progress"
                 .formatted(
                     now.map(MemberChangeCommand::describe).orElse(node + " is not a member"),
@@ -158,20 +154,15 @@ abstract class MemberChangeCommand extends CliCommand {
         names = "--wait",
         paramLabel = "TIME",
         defaultValue = "0s",
-        converter = Converters.Length.class,
         description =
             "wait until it is a voter (with --learner: until it gets the log); default: no wait")
     Duration wait;
 
     @Override
-    public Integer call() {
+    protected void run() {
       checkAddresses(raft, client);
-      return withCluster(
-          cluster -> {
-            cluster.topology().add(brokerGroup.name, node, raft, client, learner);
-            await(cluster, brokerGroup.name, node, wait, this::isDone).ifPresent(this::print);
-            return ExitCodes.OK;
-          });
+      topology().add(brokerGroup.name, node, raft, client, learner);
+      await(cluster(), brokerGroup.name, node, wait, this::isDone).ifPresent(this::print);
     }
 
     private boolean isDone(Optional<GroupReplica> member) {
@@ -197,33 +188,27 @@ abstract class MemberChangeCommand extends CliCommand {
         names = "--wait",
         paramLabel = "TIME",
         defaultValue = "60s",
-        converter = Converters.Length.class,
         description = "how long to wait for the removal; default 60s")
     Duration wait;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            var left = new ArrayList<GroupReplica>();
-            for (String group : groups(cluster)) {
-              remove(cluster, group);
-              await(cluster, group, node, wait, Optional::isEmpty).ifPresent(left::add);
-            }
-            if (left.isEmpty()) {
-              printResult(
-                  new Json().put("node", node).put("removed", true),
-                  removed(node, brokerGroup.name));
-            } else {
-              left.forEach(this::print);
-            }
-            return ExitCodes.OK;
-          });
+    protected void run() {
+      var left = new ArrayList<GroupReplica>();
+      for (String group : groups()) {
+        remove(group);
+        await(cluster(), group, node, wait, Optional::isEmpty).ifPresent(left::add);
+      }
+      if (left.isEmpty()) {
+        printResult(
+            new Json().put("node", node).put("removed", true), removed(node, brokerGroup.name));
+      } else {
+        left.forEach(this::print);
+      }
     }
 
-    private void remove(Session cluster, String group) {
+    private void remove(String group) {
       try {
-        cluster.topology().remove(group, node, force);
+        topology().remove(group, node, force);
       } catch (RequestRejected e) {
         throw group.isEmpty()
             ? e
@@ -231,11 +216,11 @@ abstract class MemberChangeCommand extends CliCommand {
       }
     }
 
-    private List<String> groups(Session cluster) {
+    private List<String> groups() {
       if (!brokerGroup.name.isEmpty()) {
         return List.of(brokerGroup.name);
       }
-      List<String> groups = cluster.topology().status().groupsOf(node);
+      List<String> groups = topology().status().groupsOf(node);
       // The first group reports that the node is not a member.
       return groups.isEmpty() ? List.of("") : groups;
     }
@@ -249,19 +234,14 @@ abstract class MemberChangeCommand extends CliCommand {
         names = "--wait",
         paramLabel = "TIME",
         defaultValue = "60s",
-        converter = Converters.Length.class,
         description = "how long to wait until it is a voter; default 60s")
     Duration wait;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            cluster.topology().promote(brokerGroup.name, node);
-            await(cluster, brokerGroup.name, node, wait, MemberChangeCommand::votes)
-                .ifPresent(this::print);
-            return ExitCodes.OK;
-          });
+    protected void run() {
+      topology().promote(brokerGroup.name, node);
+      await(cluster(), brokerGroup.name, node, wait, MemberChangeCommand::votes)
+          .ifPresent(this::print);
     }
   }
 }

@@ -1,7 +1,6 @@
 package io.keelmq.client.cli.cluster;
 
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.common.BackupRestorer.Layout;
 import io.keelmq.common.BackupRestorer.Member;
@@ -25,7 +24,6 @@ final class NewCluster {
 
   @Option(
       names = "--to",
-      converter = Converters.File.class,
       required = true,
       paramLabel = "FOLDER",
       description = "empty or new folder; gets a subfolder for each member")

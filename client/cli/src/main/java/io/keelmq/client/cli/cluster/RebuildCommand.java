@@ -3,8 +3,6 @@ package io.keelmq.client.cli.cluster;
 import io.keelmq.client.Rebuilding;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.common.Json;
 import java.time.Duration;
 import java.util.List;
@@ -39,31 +37,26 @@ final class RebuildCommand extends CliCommand {
       names = "--wait",
       paramLabel = "TIME",
       defaultValue = "10m",
-      converter = Converters.Length.class,
       description = "how long to wait until each is a voter again; default 10m")
   Duration wait;
 
   @Override
-  public Integer call() {
+  protected void run() {
     if (nodes.stream().distinct().count() != nodes.size()) {
       throw CliError.usage("a replica is given twice: " + nodes);
     }
-    return withCluster(
-        cluster -> {
-          for (String node : nodes) {
-            new Rebuilding(
-                    cluster.topology().rebuilding(brokerGroup.name),
-                    node,
-                    source,
-                    System::nanoTime,
-                    MemberChangeCommand::aMoment)
-                .run(wait, this::printStep);
-            if (json()) {
-              out().line(new Json().put("node", node).put("source", source).put("rebuilt", true));
-              out().flush();
-            }
-          }
-          return ExitCodes.OK;
-        });
+    for (String node : nodes) {
+      new Rebuilding(
+              topology().rebuilding(brokerGroup.name),
+              node,
+              source,
+              System::nanoTime,
+              MemberChangeCommand::aMoment)
+          .run(wait, this::printStep);
+      if (json()) {
+        out().line(new Json().put("node", node).put("source", source).put("rebuilt", true));
+        out().flush();
+      }
+    }
   }
 }

@@ -4,7 +4,6 @@ import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Confirmation;
 import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.ProgressLine;
@@ -42,7 +41,7 @@ final class RecoverCommand extends CliCommand {
   private Optional<ProgressLine> progress = Optional.empty();
 
   @Override
-  public Integer call() {
+  protected void run() {
     ClusterRecovery recovery = ClusterRecovery.find().orElseThrow(NewCluster::noBrokerLibrary);
     List<Survived> groups;
     try {
@@ -55,8 +54,7 @@ final class RecoverCommand extends CliCommand {
     } finally {
       endProgress();
     }
-    return printResult(
-        cluster.json().putObjects("groups", groups, RecoverCommand::json), cluster.text());
+    printResult(cluster.json().putObjects("groups", groups, RecoverCommand::json), cluster.text());
   }
 
   private void ask(List<Survived> groups) {
@@ -83,9 +81,7 @@ final class RecoverCommand extends CliCommand {
                 .filter(status -> status.getClusterId().equals(first.clusterId()))
                 .filter(status -> status.getRole() == ReplicaRole.LEADER);
         if (leader.isPresent()) {
-          throw new CliError(
-              ExitCodes.PRECONDITION,
-              "PRECONDITION_FAILED",
+          throw CliError.precondition(
               "the old cluster works: %s leads it at %s. Stop its brokers first, or use `keelmq cluster switch`, which loses nothing"
                   .formatted(leader.get().getNode(), address));
         }

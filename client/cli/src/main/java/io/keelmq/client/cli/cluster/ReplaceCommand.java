@@ -3,7 +3,6 @@ package io.keelmq.client.cli.cluster;
 import io.keelmq.client.BrokerReplacement;
 import io.keelmq.client.Replacement;
 import io.keelmq.client.cli.base.CliCommand;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.common.Json;
 import java.time.Duration;
 import picocli.CommandLine.Command;
@@ -46,35 +45,31 @@ final class ReplaceCommand extends CliCommand {
       names = "--wait",
       paramLabel = "TIME",
       defaultValue = "10m",
-      converter = Converters.Length.class,
       description = "how long to wait until OLD is removed from a group; default 10m")
   Duration wait;
 
   @Override
-  public Integer call() {
+  protected void run() {
     MemberChangeCommand.checkAddresses(raft, client);
-    return withCluster(
-        cluster -> {
-          var change = new Replacement.Wish(leaving, coming, raft, client);
-          if (brokerGroup.name.isEmpty()) {
-            new BrokerReplacement(
-                    cluster.topology()::status,
-                    cluster.topology()::replacing,
-                    change,
-                    System::nanoTime,
-                    MemberChangeCommand::aMoment)
-                .run(wait, this::printStep);
-          } else {
-            new Replacement(
-                    cluster.topology().replacing(brokerGroup.name),
-                    change,
-                    System::nanoTime,
-                    MemberChangeCommand::aMoment)
-                .run(wait, this::printStep);
-          }
-          return printResult(
-              new Json().put("node", coming).put("replaced", leaving).put("removed", true),
-              MemberChangeCommand.removed(leaving, brokerGroup.name));
-        });
+    var change = new Replacement.Wish(leaving, coming, raft, client);
+    if (brokerGroup.name.isEmpty()) {
+      new BrokerReplacement(
+              topology()::status,
+              topology()::replacing,
+              change,
+              System::nanoTime,
+              MemberChangeCommand::aMoment)
+          .run(wait, this::printStep);
+    } else {
+      new Replacement(
+              topology().replacing(brokerGroup.name),
+              change,
+              System::nanoTime,
+              MemberChangeCommand::aMoment)
+          .run(wait, this::printStep);
+    }
+    printResult(
+        new Json().put("node", coming).put("replaced", leaving).put("removed", true),
+        MemberChangeCommand.removed(leaving, brokerGroup.name));
   }
 }

@@ -1,7 +1,6 @@
 package io.keelmq.client.cli.cluster;
 
 import io.keelmq.client.cli.base.CliCommand;
-import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Json;
 import io.keelmq.v1.BrokerGroup;
@@ -43,12 +42,11 @@ final class StandbyCommand extends CliCommand {
       names = "--wait",
       paramLabel = "TIME",
       defaultValue = "60s",
-      converter = Converters.Length.class,
       description = "how long to wait until a group begins to send it the log; default 60s")
   Duration wait;
 
   @Override
-  public Integer call() {
+  protected void run() {
     MemberChangeCommand.checkAddresses(raft, client);
     var standby =
         GroupReplica.newBuilder()
@@ -56,15 +54,12 @@ final class StandbyCommand extends CliCommand {
             .setRaftAddress(raft)
             .setClientAddress(client)
             .build();
-    return withCluster(
-        cluster -> {
-          List<String> groups = groups(cluster);
-          groups.forEach(group -> add(cluster, group, standby, wait));
-          return printResult(
-              new Json().put("node", node).putTexts("broker_groups", groups),
-              "%s is a standby of %s: `keelmq cluster status` shows its lag"
-                  .formatted(node, String.join(", ", groups)));
-        });
+    List<String> groups = groups(cluster());
+    groups.forEach(group -> add(cluster(), group, standby, wait));
+    printResult(
+        new Json().put("node", node).putTexts("broker_groups", groups),
+        "%s is a standby of %s: `keelmq cluster status` shows its lag"
+            .formatted(node, String.join(", ", groups)));
   }
 
   /** The first group first. */

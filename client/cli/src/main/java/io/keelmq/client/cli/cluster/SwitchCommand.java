@@ -7,9 +7,6 @@ import io.keelmq.client.RequestRejected;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
-import io.keelmq.client.cli.base.Topology;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Json;
 import io.keelmq.v1.Code;
@@ -45,24 +42,20 @@ final class SwitchCommand extends CliCommand {
       names = "--wait",
       paramLabel = "TIME",
       defaultValue = "10m",
-      converter = Converters.Length.class,
       description = "how long to wait for each group; default 10m")
   Duration wait;
 
   @Override
-  public Integer call() {
-    return withCluster(
-        cluster -> {
-          List<String> groups = StandbyCommand.groups(cluster);
-          check(groups, cluster.topology().status().groups());
-          for (int i = 0; i < groups.size(); i++) {
-            switchGroup(cluster.topology(), groups.get(i), i);
-          }
-          return printResult(
-              new Json().putTexts("voters", nodes).putTexts("broker_groups", groups),
-              "the voters are %s, and the other members are standbys"
-                  .formatted(String.join(", ", nodes)));
-        });
+  protected void run() {
+    List<String> groups = StandbyCommand.groups(cluster());
+    check(groups, topology().status().groups());
+    for (int i = 0; i < groups.size(); i++) {
+      switchGroup(groups.get(i), i);
+    }
+    printResult(
+        new Json().putTexts("voters", nodes).putTexts("broker_groups", groups),
+        "the voters are %s, and the other members are standbys"
+            .formatted(String.join(", ", nodes)));
   }
 
   /** Refuses before anything changes. */
@@ -105,20 +98,19 @@ final class SwitchCommand extends CliCommand {
   }
 
   private static CliError refused(String why) {
-    return new CliError(
-        ExitCodes.PRECONDITION, "PRECONDITION_FAILED", "nothing was changed: " + why);
+    return CliError.precondition("nothing was changed: " + why);
   }
 
   /**
    * @param number spreads the leaders of the groups over the new voters
    */
-  private void switchGroup(Topology topology, String group, int number) {
+  private void switchGroup(String group, int number) {
     long deadlineNanos = System.nanoTime() + wait.toNanos();
     String reported = "";
     while (true) {
       Optional<String> step;
       try {
-        step = advance(topology, group, number);
+        step = advance(group, number);
       } catch (Unavailable | OutcomeUnknown | Overloaded | RequestRejected e) {
         // A precondition fails while a member is slow to answer, or another change runs.
         if (e instanceof RequestRejected && e.code() != Code.PRECONDITION_FAILED) {
@@ -134,9 +126,7 @@ final class SwitchCommand extends CliCommand {
         printStep("group %s: %s".formatted(group, reported));
       }
       if (System.nanoTime() - deadlineNanos >= 0) {
-        throw new CliError(
-            ExitCodes.UNAVAILABLE,
-            "OUTCOME_UNKNOWN",
+        throw CliError.outcomeUnknown(
             "group %s has not switched after %s (%s): run this again to continue"
                 .formatted(group, Durations.text(wait), step.get()));
       }
@@ -145,8 +135,8 @@ final class SwitchCommand extends CliCommand {
   }
 
   /** Begins the next step unless one runs, and describes it. Empty when the group has switched. */
-  private Optional<String> advance(Topology topology, String group, int number) {
-    List<GroupReplica> members = topology.members(group);
+  private Optional<String> advance(String group, int number) {
+    List<GroupReplica> members = topology().members(group);
     Optional<GroupReplica> changing =
         first(members, member -> votes(member) == member.getStaysLearner());
     if (changing.isPresent()) {
@@ -154,14 +144,14 @@ final class SwitchCommand extends CliCommand {
     }
     Optional<GroupReplica> coming = first(members, member -> isWanted(member) && !votes(member));
     if (coming.isPresent()) {
-      topology.promote(group, coming.get().getNode());
+      topology().promote(group, coming.get().getNode());
       return coming.map(member -> member.getNode() + " is becoming a voter");
     }
     Optional<GroupReplica> going = first(members, member -> !isWanted(member) && votes(member));
     if (going.isPresent()) {
       List<GroupReplica> wanted = members.stream().filter(this::isWanted).toList();
-      topology.transfer(group, wanted.get(number % wanted.size()).getNode());
-      topology.demote(group, going.get().getNode());
+      topology().transfer(group, wanted.get(number % wanted.size()).getNode());
+      topology().demote(group, going.get().getNode());
     }
     return going.map(member -> member.getNode() + " is becoming a standby");
   }

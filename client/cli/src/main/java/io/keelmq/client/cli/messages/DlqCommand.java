@@ -11,13 +11,11 @@ import io.keelmq.client.bulk.BulkWork;
 import io.keelmq.client.bulk.Cleaning;
 import io.keelmq.client.bulk.Resending;
 import io.keelmq.client.bulk.Selection;
-import io.keelmq.client.cli.base.BulkProgress;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Confirmation;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
-import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.Output;
@@ -74,45 +72,36 @@ public final class DlqCommand extends ParentCommand {
     private long printed;
 
     @Override
-    public Integer call() {
+    protected void run() {
       Limits.check("--max", max, 1, MAX_MESSAGES);
-      var writer =
-          new MessageWriter(out(), json() ? MessageWriter.Form.JSON : MessageWriter.Form.TABLE);
+      var writer = new MessageWriter(out(), MessageWriter.Form.of(this, false));
       try {
-        return withCluster(
-            cluster -> {
-              Reader.Builder reading =
-                  cluster
-                      .client()
-                      .reader(PREFIX + group)
-                      .from(StartAt.earliest())
-                      .maxPoll(MAX_POLL);
-              List<QueueState> queues =
-                  ifTopicExists(cluster, group, () -> cluster.admin().describeTopic(PREFIX + group))
-                      .map(TopicDescription::getQueuesList)
-                      .orElse(List.of());
-              ifTopicExists(cluster, group, reading::open)
-                  .ifPresent(
-                      source ->
-                          read(
-                              this,
-                              source,
-                              message -> {
-                                if (!isFinished(queues, message)) {
-                                  writer.write(
-                                      message,
-                                      source(message),
-                                      attempts(message),
-                                      reason(message),
-                                      error(message));
-                                  printed++;
-                                }
-                                return printed < max;
-                              }));
-              return ExitCodes.OK;
-            });
+        Reader.Builder reading =
+            client().reader(PREFIX + group).from(StartAt.earliest()).maxPoll(MAX_POLL);
+        List<QueueState> queues =
+            ifTopicExists(cluster(), group, () -> admin().describeTopic(PREFIX + group))
+                .map(TopicDescription::getQueuesList)
+                .orElse(List.of());
+        ifTopicExists(cluster(), group, reading::open)
+            .ifPresent(
+                source ->
+                    read(
+                        this,
+                        source,
+                        message -> {
+                          if (!isFinished(queues, message)) {
+                            writer.write(
+                                message,
+                                source(message),
+                                attempts(message),
+                                reason(message),
+                                error(message));
+                            printed++;
+                          }
+                          return printed < max;
+                        }));
       } catch (Output.ReaderGone e) {
-        return ExitCodes.OK;
+        // A reader such as `head -1` has closed the pipe, which is not an error.
       }
     }
   }
@@ -144,7 +133,7 @@ public final class DlqCommand extends ParentCommand {
     /** Completes "this ...". */
     abstract String effect(String letters);
 
-    abstract BulkWork work(Session cluster, Selection selection, Baseline baseline);
+    abstract BulkWork work(Selection selection, Baseline baseline);
 
     abstract void print(BulkRun.Progress result);
 
@@ -152,7 +141,7 @@ public final class DlqCommand extends ParentCommand {
     abstract String done();
 
     @Override
-    public Integer call() {
+    protected void run() {
       if (all == (offsets != null)) {
         throw CliError.usage("give --offset A..B, or --all");
       }
@@ -163,32 +152,29 @@ public final class DlqCommand extends ParentCommand {
           all
               ? new Converters.Offsets(0, Long.MAX_VALUE - 1)
               : Converters.Offsets.parse("--offset", offsets);
-      return withCluster(
-          cluster -> {
-            // Also with --yes, because the selected offsets mean nothing in another topic.
-            Baseline baseline = cluster.admin().baseline(PREFIX + group);
-            Selection selection =
-                ifTopicExists(cluster, group, () -> cluster.admin().describeTopic(PREFIX + group))
-                    .map(topic -> select(topic, wanted))
-                    .orElse(new Selection(PREFIX + group, List.of()));
-            if (selection.count() > 0) {
-              confirmation.ask(
-                  effect(
-                      "%d %s of %s"
-                          .formatted(
-                              selection.count(),
-                              selection.count() == 1 ? "dead letter" : "dead letters",
-                              group)));
-            }
-            BulkWork work = work(cluster, selection, baseline);
-            try {
-              new BulkProgress(console()).run(work);
-            } finally {
-              // Also after an error: the operator needs to know what was done.
-              print(work.progress());
-            }
-            return end(work.progress());
-          });
+      // Also with --yes, because the selected offsets mean nothing in another topic.
+      Baseline baseline = admin().baseline(PREFIX + group);
+      Selection selection =
+          ifTopicExists(cluster(), group, () -> admin().describeTopic(PREFIX + group))
+              .map(topic -> select(topic, wanted))
+              .orElse(new Selection(PREFIX + group, List.of()));
+      if (selection.count() > 0) {
+        confirmation.ask(
+            effect(
+                "%d %s of %s"
+                    .formatted(
+                        selection.count(),
+                        selection.count() == 1 ? "dead letter" : "dead letters",
+                        group)));
+      }
+      BulkWork work = work(selection, baseline);
+      try {
+        runInBulk(work);
+      } finally {
+        // Also after an error: the operator needs to know what was done.
+        print(work.progress());
+      }
+      end(work.progress());
     }
 
     private Selection select(TopicDescription topic, Converters.Offsets wanted) {
@@ -264,19 +250,12 @@ public final class DlqCommand extends ParentCommand {
           problem + (queues.isEmpty() ? "" : ": choose with --queue from " + queues));
     }
 
-    private int end(BulkRun.Progress result) {
+    private void end(BulkRun.Progress result) {
       if (result.firstFailure().isPresent()) {
         BulkRun.Failure first = result.firstFailure().get();
-        throw new CliError(
-            FailureMessages.exitCode(first.cause()),
-            FailureMessages.code(first.cause()),
-            "%d dead letters were not %s, the first in queue %d at offset %d: %s"
-                .formatted(
-                    result.failed() + result.left(),
-                    done(),
-                    first.queue(),
-                    first.offset(),
-                    FailureMessages.line(first.cause(), root().endpoints())),
+        throw failure(
+            "%d dead letters were not %s, the first in queue %d at offset %d: "
+                .formatted(result.failed() + result.left(), done(), first.queue(), first.offset()),
             first.cause());
       }
       if (result.gone() > 0) {
@@ -290,7 +269,6 @@ public final class DlqCommand extends ParentCommand {
       if (result.left() > 0) {
         warn("stopped with %d of %d dead letters left".formatted(result.left(), result.total()));
       }
-      return ExitCodes.OK;
     }
   }
 
@@ -318,8 +296,8 @@ public final class DlqCommand extends ParentCommand {
     }
 
     @Override
-    BulkWork work(Session cluster, Selection selection, Baseline baseline) {
-      return Cleaning.finish(() -> cluster.admin().withBaseline(baseline), selection, true);
+    BulkWork work(Selection selection, Baseline baseline) {
+      return Cleaning.finish(() -> admin().withBaseline(baseline), selection, true);
     }
 
     @Override
@@ -336,8 +314,8 @@ public final class DlqCommand extends ParentCommand {
     }
 
     @Override
-    BulkWork work(Session cluster, Selection selection, Baseline baseline) {
-      return Cleaning.finish(() -> cluster.admin().withBaseline(baseline), selection, false);
+    BulkWork work(Selection selection, Baseline baseline) {
+      return Cleaning.finish(() -> admin().withBaseline(baseline), selection, false);
     }
 
     @Override
@@ -369,11 +347,11 @@ public final class DlqCommand extends ParentCommand {
     }
 
     @Override
-    BulkWork work(Session cluster, Selection selection, Baseline baseline) {
+    BulkWork work(Selection selection, Baseline baseline) {
       return new BulkRun(
           selection,
-          Resending.letters(cluster::inspector, baseline),
-          Resending.with(cluster::admin, group, Optional.ofNullable(to)));
+          Resending.letters(cluster()::inspector, baseline),
+          Resending.with(cluster()::admin, group, Optional.ofNullable(to)));
     }
 
     @Override

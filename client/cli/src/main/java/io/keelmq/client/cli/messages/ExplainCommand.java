@@ -45,35 +45,30 @@ final class ExplainCommand extends CliCommand {
   Optional<String> topic = Optional.empty();
 
   @Override
-  public Integer call() {
+  protected void run() {
     if (id.isEmpty()) {
       throw CliError.usage("the message id is empty");
     }
-    return withCluster(
-        cluster -> {
-          Inspector inspector = cluster.inspector();
-          Optional<FoundMessage> found =
-              topic.isPresent() ? find(inspector, topic.get()) : findAnywhere(inspector);
-          FoundMessage message =
-              found.orElseThrow(
-                  () ->
-                      new CliError(
-                          ExitCodes.NOT_FOUND,
-                          "MESSAGE_NOT_FOUND",
-                          "no retained message has the id "
-                              + id
-                              + ": it was never stored, was rolled back or recalled, or has expired; `keelmq doctor` shows why sends fail"));
-          Explanation explanation = inspector.explain(message);
-          List<Finding> findings =
-              Examination.once(cluster.topology().probe(console().clock()))
-                  .about(message.getTopic());
-          if (json()) {
-            out().line(toJson(message, explanation, findings));
-          } else {
-            print(message, explanation, findings);
-          }
-          return ExitCodes.OK;
-        });
+    Inspector inspector = inspector();
+    Optional<FoundMessage> found =
+        topic.isPresent() ? find(inspector, topic.get()) : findAnywhere(inspector);
+    FoundMessage message =
+        found.orElseThrow(
+            () ->
+                new CliError(
+                    ExitCodes.NOT_FOUND,
+                    "MESSAGE_NOT_FOUND",
+                    "no retained message has the id "
+                        + id
+                        + ": it was never stored, was rolled back or recalled, or has expired; `keelmq doctor` shows why sends fail"));
+    Explanation explanation = inspector.explain(message);
+    List<Finding> findings =
+        Examination.once(topology().probe(console().clock())).about(message.getTopic());
+    if (json()) {
+      out().line(toJson(message, explanation, findings));
+    } else {
+      print(message, explanation, findings);
+    }
   }
 
   /** A dead letter has the id of its original, which has the history. */

@@ -39,11 +39,11 @@ abstract class HeldListCommand extends CliCommand {
   }
 
   @Override
-  public final Integer call() {
+  protected final void run() {
     if (max < 1) {
       throw CliError.usage("--max " + max + ": give 1 or more");
     }
-    return withCluster(cluster -> printRows(table(list(cluster.client().heldMessages()))));
+    printRows(table(list(client().heldMessages())));
   }
 
   private List<HeldMessage> list(HeldMessages held) {

@@ -1,11 +1,11 @@
 package io.keelmq.client.cli.messages;
 
+import io.keelmq.client.Inspector;
 import io.keelmq.client.KeelException;
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.Reader;
 import io.keelmq.client.StartAt;
-import io.keelmq.client.cli.base.BulkProgress;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Converters;
@@ -13,7 +13,7 @@ import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.ParentCommand;
-import io.keelmq.client.cli.base.Session;
+import io.keelmq.client.cli.base.ProgressLine;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
 import io.keelmq.v1.FindMessagesRequest;
@@ -30,6 +30,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -55,37 +56,29 @@ public final class MessageCommand extends ParentCommand {
     long offset;
 
     @Override
-    public Integer call() {
+    protected void run() {
       if (queue < 0 || offset < 0) {
         throw CliError.usage("queues and offsets count from 0");
       }
-      return withCluster(
-          cluster -> {
-            Reader.Builder reading =
-                cluster
-                    .client()
-                    .reader(topic)
-                    .queues(List.of(queue))
-                    .from(StartAt.offset(offset))
-                    .maxPoll(1);
-            try (Reader source = reading.open()) {
-              while (!console().stop().requested()) {
-                List<ReadMessage> messages = source.poll(POLL);
-                if (!messages.isEmpty()) {
-                  writer(this).write(messages.get(0));
-                  return ExitCodes.OK;
-                }
-                if (source.atEnd()) {
-                  break;
-                }
-              }
-            }
-            throw new CliError(
-                ExitCodes.PRECONDITION,
-                "OFFSET_OUT_OF_RANGE",
-                "topic %s queue %d has no message at %d yet: `keelmq topic describe %s` shows its offsets"
-                    .formatted(topic, queue, offset, topic));
-          });
+      Reader.Builder reading =
+          client().reader(topic).queues(List.of(queue)).from(StartAt.offset(offset)).maxPoll(1);
+      try (Reader source = reading.open()) {
+        while (!console().stop().requested()) {
+          List<ReadMessage> messages = source.poll(POLL);
+          if (!messages.isEmpty()) {
+            writer(this).write(messages.get(0));
+            return;
+          }
+          if (source.atEnd()) {
+            break;
+          }
+        }
+      }
+      throw new CliError(
+          ExitCodes.PRECONDITION,
+          "OFFSET_OUT_OF_RANGE",
+          "topic %s queue %d has no message at %d yet: `keelmq topic describe %s` shows its offsets"
+              .formatted(topic, queue, offset, topic));
     }
   }
 
@@ -180,7 +173,7 @@ public final class MessageCommand extends ParentCommand {
     private String next = "";
 
     @Override
-    public Integer call() {
+    protected void run() {
       Limits.check("--max", max, 1, MAX_MESSAGES);
       Limits.check("--scan", scan.orElse(MAX_MESSAGES), 1, Long.MAX_VALUE);
       StartAt from =
@@ -188,50 +181,47 @@ public final class MessageCommand extends ParentCommand {
               ? StartAt.earliest()
               : StartAt.time(Converters.time("--begin", begin, console().clock()));
       Instant until = end == null ? Instant.MAX : Converters.time("--end", end, console().clock());
-      return withCluster(
-          cluster -> {
-            // Pending messages first: one that gets its offset meanwhile is found afterwards.
-            Pending pending =
-                position.isEmpty() ? pending(cluster, from, until) : new Pending(List.of(), true);
-            boolean complete =
-                lookUp(cluster, from, until).orElseGet(() -> scanQueues(cluster, from, until));
-            if (json()) {
-              Json summary = next.isEmpty() ? new Json() : new Json().put("continue", next);
-              out()
-                  .line(
-                      summary
-                          .put("looked_at", scanned)
-                          .put("found", found)
-                          .put("complete", complete)
-                          .put("trimmed", trimmed)
-                          .put("pending_searched", pending.complete())
-                          .putObjects("pending", pending.matches(), Query::toJson));
-            } else {
-              pending.matches().forEach(match -> out().line(toText(match)));
-              if (!pending.complete()) {
-                note(
-                    "not all delayed and half messages were searched: see `keelmq timer list` and `keelmq tx list`");
-              }
-              out()
-                  .line(
-                      "checked %,d messages, %,d matched%s"
-                          .formatted(
-                              scanned,
-                              found,
-                              (pending.matches().isEmpty()
-                                      ? ""
-                                      : ", and " + pending.matches().size() + " pending")
-                                  + (complete ? "" : "; stopped before it had checked all")));
-              if (!next.isEmpty()) {
-                note("--continue " + next + " searches on");
-              }
-            }
-            return ExitCodes.OK;
-          });
+      // Connects here, because the search for pending messages hides its failures.
+      Inspector inspector = inspector();
+      // Pending messages first: one that gets its offset meanwhile is found afterwards.
+      Pending pending =
+          position.isEmpty() ? pending(inspector, from, until) : new Pending(List.of(), true);
+      boolean complete = lookUp(from, until).orElseGet(() -> scanQueues(from, until));
+      if (json()) {
+        Json summary = next.isEmpty() ? new Json() : new Json().put("continue", next);
+        out()
+            .line(
+                summary
+                    .put("looked_at", scanned)
+                    .put("found", found)
+                    .put("complete", complete)
+                    .put("trimmed", trimmed)
+                    .put("pending_searched", pending.complete())
+                    .putObjects("pending", pending.matches(), Query::toJson));
+      } else {
+        pending.matches().forEach(match -> out().line(toText(match)));
+        if (!pending.complete()) {
+          note(
+              "not all delayed and half messages were searched: see `keelmq timer list` and `keelmq tx list`");
+        }
+        out()
+            .line(
+                "checked %,d messages, %,d matched%s"
+                    .formatted(
+                        scanned,
+                        found,
+                        (pending.matches().isEmpty()
+                                ? ""
+                                : ", and " + pending.matches().size() + " pending")
+                            + (complete ? "" : "; stopped before it had checked all")));
+        if (!next.isEmpty()) {
+          note("--continue " + next + " searches on");
+        }
+      }
     }
 
     /** Finds up to --max. It needs more rights than the search of the queues. */
-    private Pending pending(Session cluster, StartAt from, Instant until) {
+    private Pending pending(Inspector inspector, StartAt from, Instant until) {
       FindMessagesRequest.Builder request =
           search(from, until).setPending(true).setMaxBodyBytes(0).setMax(MAX_PAGE);
       var matches = new ArrayList<FoundMessage>();
@@ -243,7 +233,7 @@ public final class MessageCommand extends ParentCommand {
             && matches.size() < limit
             && read < scan.orElse(DEFAULT_PENDING_SCAN)
             && !console().stop().requested()) {
-          FindMessagesResponse page = cluster.inspector().find(request.build());
+          FindMessagesResponse page = inspector.find(request.build());
           // The broker does not count the messages that it passes over for their time.
           read += Math.max(page.getRead(), MAX_PAGE);
           page.getMessagesList().stream()
@@ -293,7 +283,7 @@ public final class MessageCommand extends ParentCommand {
     }
 
     /** As {@link #scanQueues}, at the brokers; empty if they are not needed. */
-    private Optional<Boolean> lookUp(Session cluster, StartAt from, Instant until) {
+    private Optional<Boolean> lookUp(StartAt from, Instant until) {
       boolean needsBrokers = text != null || sql != null || backward || !position.isEmpty();
       if (!needsBrokers && (scan.isPresent() || (id == null && key == null))) {
         return Optional.empty();
@@ -302,24 +292,29 @@ public final class MessageCommand extends ParentCommand {
       if (!position.isEmpty()) {
         request.getPositionBuilder().putAllOffsets(position);
       }
-      var progress = new BulkProgress(console());
+      var shown = new AtomicReference<>("searching");
+      var progress = ProgressLine.start(console(), shown::get);
       MessageWriter writer = writer(this);
       FindMessagesResponse page;
-      do {
-        page =
-            cluster.inspector().find(request.setMax((int) Math.min(MAX_PAGE, max - found)).build());
-        scanned += page.getRead() + page.getRuledOut();
-        List<ReadMessage> matches =
-            page.getMessagesList().stream().map(ReadMessage::of).filter(this::fits).toList();
-        matches.forEach(writer::write);
-        found += matches.size();
-        request.setPosition(page.getPosition());
-        out().flush();
-        progress.report(scanned, scanned + page.getRemaining());
-      } while (!page.getComplete()
-          && found < max
-          && scanned < scan.orElse(Long.MAX_VALUE)
-          && !console().stop().requested());
+      try (progress) {
+        do {
+          page = inspector().find(request.setMax((int) Math.min(MAX_PAGE, max - found)).build());
+          scanned += page.getRead() + page.getRuledOut();
+          List<ReadMessage> matches =
+              page.getMessagesList().stream().map(ReadMessage::of).filter(this::fits).toList();
+          progress.without(
+              () -> {
+                matches.forEach(writer::write);
+                out().flush();
+              });
+          found += matches.size();
+          request.setPosition(page.getPosition());
+          shown.set(scanned + " of " + (scanned + page.getRemaining()));
+        } while (!page.getComplete()
+            && found < max
+            && scanned < scan.orElse(Long.MAX_VALUE)
+            && !console().stop().requested());
+      }
       if (!page.getComplete() && needsBrokers) {
         next =
             new TreeMap<>(page.getPosition().getOffsetsMap())
@@ -329,11 +324,11 @@ public final class MessageCommand extends ParentCommand {
     }
 
     /** Returns true if every message of the time range was checked. */
-    private boolean scanQueues(Session cluster, StartAt from, Instant until) {
-      int queues = cluster.admin().describeTopic(topic).getTopic().getQueues();
+    private boolean scanQueues(StartAt from, Instant until) {
+      int queues = admin().describeTopic(topic).getTopic().getQueues();
       Set<Integer> past = new HashSet<>();
       MessageWriter writer = writer(this);
-      Reader.Builder reading = cluster.client().reader(topic).from(from).maxPoll(MAX_POLL);
+      Reader.Builder reading = client().reader(topic).from(from).maxPoll(MAX_POLL);
       try (Reader source = reading.open()) {
         while (past.size() < queues) {
           if (console().stop().requested()) {
@@ -378,7 +373,6 @@ public final class MessageCommand extends ParentCommand {
   }
 
   private static MessageWriter writer(CliCommand command) {
-    return new MessageWriter(
-        command.out(), command.json() ? MessageWriter.Form.JSON : MessageWriter.Form.TABLE);
+    return new MessageWriter(command.out(), MessageWriter.Form.of(command, false));
   }
 }

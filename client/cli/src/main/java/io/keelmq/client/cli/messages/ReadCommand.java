@@ -6,7 +6,6 @@ import io.keelmq.client.StartAt;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.Output;
@@ -64,7 +63,7 @@ public final class ReadCommand extends CliCommand {
   boolean raw;
 
   @Override
-  public Integer call() {
+  protected void run() {
     if (max != null) {
       Limits.check("--max", max, 1, Long.MAX_VALUE);
     }
@@ -83,24 +82,13 @@ public final class ReadCommand extends CliCommand {
     int maxPoll = group != null && max != null ? 1 : MAX_POLL;
     var form = MessageWriter.Form.of(this, raw);
     try {
-      return withCluster(
-          cluster -> {
-            Reader.Builder reading =
-                cluster
-                    .client()
-                    .reader(topic.name)
-                    .queues(queues)
-                    .from(start)
-                    .follow(follow)
-                    .maxPoll(maxPoll);
-            try (Reader source = reading.open()) {
-              read(source, new MessageWriter(out(), form));
-            }
-            return ExitCodes.OK;
-          });
+      Reader.Builder reading =
+          client().reader(topic.name).queues(queues).from(start).follow(follow).maxPoll(maxPoll);
+      try (Reader source = reading.open()) {
+        read(source, new MessageWriter(out(), form));
+      }
     } catch (Output.ReaderGone e) {
       // A reader such as `head -1` has closed the pipe, which is not an error.
-      return ExitCodes.OK;
     }
   }
 

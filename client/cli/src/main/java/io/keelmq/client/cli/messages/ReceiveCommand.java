@@ -6,8 +6,6 @@ import io.keelmq.client.LeaseLost;
 import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
-import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.MessageWriter;
@@ -57,7 +55,6 @@ public final class ReceiveCommand extends CliCommand {
       names = "--wait",
       paramLabel = "TIME",
       defaultValue = "20s",
-      converter = Converters.Length.class,
       description = "stop after this time with the messages received so far; default 20s")
   Duration wait;
 
@@ -81,36 +78,28 @@ public final class ReceiveCommand extends CliCommand {
   boolean raw;
 
   @Override
-  public Integer call() {
+  protected void run() {
     Limits.check("--max", max, 1, MAX_MESSAGES);
     Limits.checkTime("--wait", wait);
     if (raw && json()) {
       throw CliError.usage("--raw prints only bodies: leave out -o json");
     }
     var form = MessageWriter.Form.of(this, raw);
-    return withCluster(
-        cluster -> {
-          // Leases no more messages than will be printed, as far as the broker can tell.
-          try (Consumer receiver =
-              cluster
-                  .client()
-                  .consumer()
-                  .group(group)
-                  .topic(topic.name)
-                  .tags(tags)
-                  .maxInFlight(max)
-                  .onTrimmed(this::lost)
-                  .open()) {
-            try {
-              receive(receiver, new MessageWriter(out(), form));
-            } catch (Output.ReaderGone e) {
-              // A reader such as `head -1` has closed the pipe. Messages that were not printed are
-              // released.
-              return ExitCodes.OK;
-            }
-          }
-          return ExitCodes.OK;
-        });
+    // Leases no more messages than will be printed, as far as the broker can tell.
+    try (Consumer receiver =
+        client()
+            .consumer()
+            .group(group)
+            .topic(topic.name)
+            .tags(tags)
+            .maxInFlight(max)
+            .onTrimmed(this::lost)
+            .open()) {
+      receive(receiver, new MessageWriter(out(), form));
+    } catch (Output.ReaderGone e) {
+      // A reader such as `head -1` has closed the pipe. Messages that were not printed are
+      // released.
+    }
   }
 
   private void lost(MessagesTrimmed range) {
@@ -176,23 +165,18 @@ public final class ReceiveCommand extends CliCommand {
         failed++;
         first = first == null ? e.getCause() : first;
       } catch (TimeoutException e) {
-        throw new CliError(
-            ExitCodes.UNAVAILABLE,
-            "OUTCOME_UNKNOWN",
+        throw CliError.outcomeUnknown(
             "printed messages were not acknowledged in time and may be redelivered: see `keelmq"
-                + " cluster status`",
-            e);
+                + " cluster status`");
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return;
       }
     }
     if (first != null) {
-      throw new CliError(
-          FailureMessages.exitCode(first),
-          FailureMessages.code(first),
-          "%d printed messages were not acknowledged and may be redelivered, the first one: %s"
-              .formatted(failed, FailureMessages.line(first, root().endpoints())),
+      throw failure(
+          failed
+              + " printed messages were not acknowledged and may be redelivered, the first one: ",
           first);
     }
   }

@@ -8,10 +8,8 @@ import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
-import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.ProgressLine;
-import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.client.cli.base.TopicOption;
 import io.keelmq.common.Durations;
@@ -65,11 +63,7 @@ public final class SendCommand extends CliCommand {
 
   @Mixin TopicOption topic;
 
-  @Option(
-      names = "--file",
-      paramLabel = "FILE",
-      converter = Converters.File.class,
-      description = "file to send as one message")
+  @Option(names = "--file", paramLabel = "FILE", description = "file to send as one message")
   Path file;
 
   @Option(
@@ -129,7 +123,6 @@ public final class SendCommand extends CliCommand {
     @Option(
         names = "--delay",
         paramLabel = "TIME",
-        converter = Converters.Length.class,
         description = "deliver the message after this time; for topics of type delay")
     Duration delay;
 
@@ -172,7 +165,7 @@ public final class SendCommand extends CliCommand {
   private final AtomicBoolean headPrinted = new AtomicBoolean();
 
   @Override
-  public Integer call() {
+  protected void run() {
     if (body != null && file != null) {
       throw CliError.usage("both BODY and --file: give one of them");
     }
@@ -210,7 +203,7 @@ public final class SendCommand extends CliCommand {
     }
     byte[] single =
         body != null ? body.getBytes(StandardCharsets.UTF_8) : file != null ? read(file) : null;
-    return withCluster(cluster -> send(cluster, single));
+    send(single);
   }
 
   private void checkDelay() {
@@ -227,7 +220,7 @@ public final class SendCommand extends CliCommand {
     }
   }
 
-  private int send(Session cluster, byte[] single) {
+  private void send(byte[] single) {
     var receipts = new Receipts(this::print, out()::flush);
     Duration timeout = root().timeout();
     // The line would disturb a user who types, and receipts show the progress by themselves.
@@ -239,15 +232,14 @@ public final class SendCommand extends CliCommand {
             console(),
             () -> "sent %d, failed %d".formatted(receipts.sent(), receipts.failed()));
     try (progress;
-        Producer sink = cluster.openProducer(BUFFER_BYTES, timeout)) {
+        Producer sink = cluster().openProducer(BUFFER_BYTES, timeout)) {
       receipts.start();
       // The main thread cannot be interrupted while it reads standard input.
       console().stop().instead(() -> receipts.finishWithin(STOP_MILLIS));
       try {
         if (single != null) {
           send(sink, receipts, 1, message(single));
-        } else if (input == Input.JSON) {
-          sendJson(sink, receipts);
+
         } else {
           sendLines(sink, receipts);
         }
@@ -256,11 +248,12 @@ public final class SendCommand extends CliCommand {
         receipts.finish();
       }
     }
-    return end(receipts, single == null);
+    end(receipts, single == null);
   }
 
   private void sendLines(Producer sink, Receipts receipts) {
-    var lines = new LineSource(console().in(), exactBytes);
+    int maxBytes = input == Input.JSON ? JsonMessage.MAX_LINE_BYTES : LineSource.MAX_LINE_BYTES;
+    var lines = new LineSource(console().in(), exactBytes, maxBytes);
     byte[] separator =
         keySeparator == null
             ? new byte[0]
@@ -270,26 +263,14 @@ public final class SendCommand extends CliCommand {
       if (line.isEmpty()) {
         return;
       }
-      send(sink, receipts, lines.lineNumber(), message(line.get(), separator, lines.lineNumber()));
-    }
-  }
-
-  private void sendJson(Producer sink, Receipts receipts) {
-    var lines = new LineSource(console().in(), false, JsonMessage.MAX_LINE_BYTES);
-
-    while (!receipts.giveUp() && !console().stop().requested()) {
-      Optional<byte[]> line = lines.next();
-      if (line.isEmpty()) {
-        return;
+      long number = lines.lineNumber();
+      if (input == Input.JSON) {
+        parsed(line.get(), number)
+            .map(read -> withOptions(read.builder(topic.name).keys(keys)).build())
+            .ifPresent(message -> send(sink, receipts, number, message));
+      } else {
+        send(sink, receipts, number, message(line.get(), separator, number));
       }
-      parsed(line.get(), lines.lineNumber())
-          .ifPresent(
-              read ->
-                  send(
-                      sink,
-                      receipts,
-                      lines.lineNumber(),
-                      withOptions(read.builder(topic.name).keys(keys)).build()));
     }
   }
 
@@ -440,25 +421,19 @@ public final class SendCommand extends CliCommand {
     return json;
   }
 
-  private int end(Receipts receipts, boolean lines) {
+  private void end(Receipts receipts, boolean lines) {
     if (quiet && json()) {
       out().line(new Json().put("sent", receipts.sent()).put("failed", receipts.failed()));
     } else if (!json() && (quiet || lines)) {
       out().line("sent %d, failed %d".formatted(receipts.sent(), receipts.failed()));
     }
     Throwable failure = receipts.firstFailure();
-    if (failure == null) {
-      return ExitCodes.OK;
+    if (failure != null) {
+      String counts =
+          "%d sent, %d failed, first line %d: "
+              .formatted(receipts.sent(), receipts.failed(), receipts.firstFailedLine());
+      throw failure(lines ? counts : "", failure);
     }
-    String why = FailureMessages.line(failure, root().endpoints());
-    throw new CliError(
-        FailureMessages.exitCode(failure),
-        FailureMessages.code(failure),
-        lines
-            ? "%d sent, %d failed, first line %d: %s"
-                .formatted(receipts.sent(), receipts.failed(), receipts.firstFailedLine(), why)
-            : why,
-        failure);
   }
 
   private static byte[] read(Path file) {

@@ -29,14 +29,11 @@ public final class TimerCommand extends ParentCommand {
     @Mixin TopicOption topic;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            cluster.client().heldMessages().recallSync(topic.name, heldId);
-            return printResult(
-                new Json().put("topic", topic.name).put("held_id", heldId).put("cancelled", true),
-                "cancelled " + heldId);
-          });
+    protected void run() {
+      client().heldMessages().recallSync(topic.name, heldId);
+      printResult(
+          new Json().put("topic", topic.name).put("held_id", heldId).put("cancelled", true),
+          "cancelled " + heldId);
     }
   }
 }

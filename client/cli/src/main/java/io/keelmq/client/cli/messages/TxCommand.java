@@ -3,7 +3,6 @@ package io.keelmq.client.cli.messages;
 import io.keelmq.client.HeldMessages;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.ParentCommand;
-import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.TopicOption;
 import io.keelmq.common.Json;
 import picocli.CommandLine.ArgGroup;
@@ -47,21 +46,25 @@ public final class TxCommand extends ParentCommand {
     Decision decision;
 
     @Override
-    public Integer call() {
-      return withCluster(decision.commit ? this::commit : this::rollback);
+    protected void run() {
+      if (decision.commit) {
+        commit();
+      } else {
+        rollback();
+      }
     }
 
-    private int commit(Session cluster) {
-      HeldMessages.Placed placed = cluster.client().heldMessages().commitSync(topic.name, heldId);
-      return printResult(
+    private void commit() {
+      HeldMessages.Placed placed = client().heldMessages().commitSync(topic.name, heldId);
+      printResult(
           json("committed").put("queue", placed.queue()).put("offset", placed.offset()),
           "committed %s to queue %d at offset %d"
               .formatted(heldId, placed.queue(), placed.offset()));
     }
 
-    private int rollback(Session cluster) {
-      cluster.client().heldMessages().rollbackSync(topic.name, heldId);
-      return printResult(json("rolled_back").putNull("queue", "offset"), "rolled back " + heldId);
+    private void rollback() {
+      client().heldMessages().rollbackSync(topic.name, heldId);
+      printResult(json("rolled_back").putNull("queue", "offset"), "rolled back " + heldId);
     }
 
     private Json json(String transaction) {

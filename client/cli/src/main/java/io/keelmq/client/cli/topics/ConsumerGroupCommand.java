@@ -112,7 +112,6 @@ public final class ConsumerGroupCommand extends ParentCommand {
     @Option(
         names = "--filter-keep",
         paramLabel = "TIME",
-        converter = Converters.Length.class,
         description =
             "kind lease: how long messages wait for a filter after its last client has left, up to"
                 + " 30d; default 10m. Also changes an existing group")
@@ -121,7 +120,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
     @Mixin LiteOptions lite;
 
     @Override
-    public Integer call() {
+    protected void run() {
       if (lite.isGiven() && (kind == Kind.OFFSET || from == Begin.LATEST)) {
         throw CliError.usage("a group of lite topics cannot have --kind offset or --from latest");
       }
@@ -149,22 +148,19 @@ public final class ConsumerGroupCommand extends ParentCommand {
       if (filterKeep != null) {
         wanted.setFilterKeepMillis(filterKeep.toMillis());
       }
-      return withCluster(
-          cluster -> {
-            ConsumerGroup made = cluster.admin().createConsumerGroup(wanted.build());
-            if (kind != null && made.getKind() != kind.value) {
-              // Without --kind, any kind that the first use of the group selected is accepted.
-              throw new CliError(
-                  ExitCodes.PRECONDITION,
-                  Code.CONSUMER_GROUP_EXISTS.name(),
-                  "consumer group "
-                      + name
-                      + " exists and is of kind "
-                      + kind(made)
-                      + ": delete it first, or leave out --kind");
-            }
-            return print(this, List.of(made));
-          });
+      ConsumerGroup made = admin().createConsumerGroup(wanted.build());
+      if (kind != null && made.getKind() != kind.value) {
+        // Without --kind, any kind that the first use of the group selected is accepted.
+        throw new CliError(
+            ExitCodes.PRECONDITION,
+            Code.CONSUMER_GROUP_EXISTS.name(),
+            "consumer group "
+                + name
+                + " exists and is of kind "
+                + kind(made)
+                + ": delete it first, or leave out --kind");
+      }
+      print(this, List.of(made));
     }
   }
 
@@ -186,7 +182,6 @@ public final class ConsumerGroupCommand extends ParentCommand {
         names = "--retry-delays",
         paramLabel = "TIME",
         split = ",",
-        converter = Converters.Length.class,
         description =
             "pauses after failed attempts, such as 5s,1m,10m; the last one repeats; 0: the clients' default")
     List<Duration> delays;
@@ -194,14 +189,13 @@ public final class ConsumerGroupCommand extends ParentCommand {
     @Option(
         names = "--filter-keep",
         paramLabel = "TIME",
-        converter = Converters.Length.class,
         description = "how long messages wait for a filter after its last client has left")
     Duration filterKeep;
 
     @Mixin LiteOptions lite;
 
     @Override
-    public Integer call() {
+    protected void run() {
       if (maxAttempts == null && delays == null && filterKeep == null && !lite.isGiven()) {
         throw CliError.usage(
             "give --max-attempts, --retry-delays, --filter-keep or a --lite option");
@@ -219,15 +213,11 @@ public final class ConsumerGroupCommand extends ParentCommand {
                     ? List.of()
                     : delays.stream().map(Duration::toMillis).toList());
       }
-      return withCluster(
-          cluster -> {
-            if (lite.isGiven()) {
-              change.setLite(
-                  lite.applyTo(
-                      cluster.admin().describeConsumerGroup(name).getConsumerGroup().getLite()));
-            }
-            return print(this, List.of(cluster.admin().alterConsumerGroup(change.build())));
-          });
+      if (lite.isGiven()) {
+        change.setLite(
+            lite.applyTo(admin().describeConsumerGroup(name).getConsumerGroup().getLite()));
+      }
+      print(this, List.of(admin().alterConsumerGroup(change.build())));
     }
   }
 
@@ -262,7 +252,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
     boolean force;
 
     @Override
-    public Integer call() {
+    protected void run() {
       if (kind == Kind.OFFSET && (fifo || maxAttempts != null)) {
         throw CliError.usage(
             "--fifo and --max-attempts apply to lease groups only: leave them out");
@@ -273,17 +263,15 @@ public final class ConsumerGroupCommand extends ParentCommand {
         Limits.check("--max-attempts", maxAttempts, 1, MAX_ATTEMPTS);
         wanted.setMaxAttempts(maxAttempts);
       }
-      return withCluster(
-          cluster ->
-              print(this, List.of(cluster.admin().convertConsumerGroup(wanted.build(), force))));
+      print(this, List.of(admin().convertConsumerGroup(wanted.build(), force)));
     }
   }
 
   @Command(name = "list", description = "Lists all consumer groups.")
   static final class ListAll extends CliCommand {
     @Override
-    public Integer call() {
-      return withCluster(cluster -> print(this, cluster.admin().consumerGroups()));
+    protected void run() {
+      print(this, admin().consumerGroups());
     }
   }
 
@@ -296,30 +284,27 @@ public final class ConsumerGroupCommand extends ParentCommand {
     String name;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            ConsumerGroupDescription description = cluster.inspector().consumerGroup(name);
-            if (json()) {
-              Json object =
-                  ConsumerGroupProgress.queues(
-                      toJson(description.getConsumerGroup()),
-                      description,
-                      ConsumerGroupProgress.all(description));
-              ConsumerGroupFilters.filters(object, description, description.getFiltersList());
-              ConsumerGroupFilters.members(object, description);
-              out().line(ConsumerGroupMisses.missed(object, description, any -> true));
-              return TopicCommand.end(description.getUnreachableGroupsList());
-            }
-            print(this, List.of(description.getConsumerGroup()));
-            out().line("");
-            ConsumerGroupProgress.table(description, ConsumerGroupProgress.all(description))
-                .print(out());
-            ConsumerGroupProgress.printNotes(out(), description, any -> true);
-            ConsumerGroupFilters.print(out(), description, description.getFiltersList());
-            ConsumerGroupFilters.printMembers(out(), description);
-            return TopicCommand.end(description.getUnreachableGroupsList());
-          });
+    protected void run() {
+      ConsumerGroupDescription description = inspector().consumerGroup(name);
+      if (json()) {
+        Json object =
+            ConsumerGroupProgress.queues(
+                toJson(description.getConsumerGroup()),
+                description,
+                ConsumerGroupProgress.all(description));
+        ConsumerGroupFilters.filters(object, description, description.getFiltersList());
+        ConsumerGroupFilters.members(object, description);
+        out().line(ConsumerGroupMisses.missed(object, description, any -> true));
+        TopicCommand.end(description.getUnreachableGroupsList());
+        return;
+      }
+      print(this, List.of(description.getConsumerGroup()));
+      out().line("");
+      ConsumerGroupProgress.table(description, ConsumerGroupProgress.all(description)).print(out());
+      ConsumerGroupProgress.printNotes(out(), description, any -> true);
+      ConsumerGroupFilters.print(out(), description, description.getFiltersList());
+      ConsumerGroupFilters.printMembers(out(), description);
+      TopicCommand.end(description.getUnreachableGroupsList());
     }
   }
 
@@ -338,39 +323,37 @@ public final class ConsumerGroupCommand extends ParentCommand {
     String topic;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            ConsumerGroupDescription description = cluster.inspector().consumerGroup(name);
-            Predicate<String> isWanted = its -> topic == null || its.equals(topic);
-            List<QueueProgress> queues =
-                ConsumerGroupProgress.all(description).stream()
-                    .filter(queue -> isWanted.test(queue.getTopic()))
-                    .toList();
-            List<GroupFilter> filters =
-                description.getFiltersList().stream()
-                    .filter(filter -> isWanted.test(filter.getTopic()))
-                    .toList();
-            long lag = queues.stream().mapToLong(QueueProgress::getLag).sum();
-            if (json()) {
-              var object =
-                  toJson(description.getConsumerGroup())
-                      .put("lag", lag)
-                      .put("expired", queues.stream().mapToLong(QueueProgress::getExpired).sum());
-              ConsumerGroupProgress.queues(object, description, queues);
-              ConsumerGroupFilters.filters(object, description, filters);
-              out().line(ConsumerGroupMisses.missed(object, description, isWanted));
-              return TopicCommand.end(description.getUnreachableGroupsList());
-            }
-            ConsumerGroupProgress.table(description, queues).print(out());
-            ConsumerGroupFilters.print(out(), description, filters);
-            ConsumerGroupProgress.printNotes(out(), description, isWanted);
-            out()
-                .line(
-                    (description.getUnreachableGroupsCount() > 0 ? "lag at least " : "lag ")
-                        + "%,d".formatted(lag));
-            return TopicCommand.end(description.getUnreachableGroupsList());
-          });
+    protected void run() {
+      ConsumerGroupDescription description = inspector().consumerGroup(name);
+      Predicate<String> isWanted = its -> topic == null || its.equals(topic);
+      List<QueueProgress> queues =
+          ConsumerGroupProgress.all(description).stream()
+              .filter(queue -> isWanted.test(queue.getTopic()))
+              .toList();
+      List<GroupFilter> filters =
+          description.getFiltersList().stream()
+              .filter(filter -> isWanted.test(filter.getTopic()))
+              .toList();
+      long lag = queues.stream().mapToLong(QueueProgress::getLag).sum();
+      if (json()) {
+        var object =
+            toJson(description.getConsumerGroup())
+                .put("lag", lag)
+                .put("expired", queues.stream().mapToLong(QueueProgress::getExpired).sum());
+        ConsumerGroupProgress.queues(object, description, queues);
+        ConsumerGroupFilters.filters(object, description, filters);
+        out().line(ConsumerGroupMisses.missed(object, description, isWanted));
+        TopicCommand.end(description.getUnreachableGroupsList());
+        return;
+      }
+      ConsumerGroupProgress.table(description, queues).print(out());
+      ConsumerGroupFilters.print(out(), description, filters);
+      ConsumerGroupProgress.printNotes(out(), description, isWanted);
+      out()
+          .line(
+              (description.getUnreachableGroupsCount() > 0 ? "lag at least " : "lag ")
+                  + "%,d".formatted(lag));
+      TopicCommand.end(description.getUnreachableGroupsList());
     }
   }
 
@@ -403,53 +386,47 @@ public final class ConsumerGroupCommand extends ParentCommand {
     @Mixin Confirmation confirmation;
 
     @Override
-    public Integer call() {
+    protected void run() {
       StartAt place = Converters.startAt("--to", to, console().clock());
-      return withCluster(
-          cluster -> {
-            Admin admin = cluster.admin().withBaseline(confirmation.baseline(cluster, topic.name));
-            var targets = new TreeMap<Integer, StartAt>();
-            queues.forEach(queue -> targets.put(queue, place));
-            if (!confirmation.isGiven()) {
-              new Previews(cluster)
-                  .ofReset(name, topic.name, queues, place, targets::putAll)
-                  .ifPresent(confirmation::ask);
-            }
-            CommittedOffsets now =
-                targets.isEmpty()
-                    ? admin.seek(name, topic.name, place)
-                    : admin.seek(name, topic.name, targets);
-            if (json()) {
-              var states = new ArrayList<Json>();
-              now.offsets()
-                  .forEach(
-                      (queue, offset) ->
-                          states.add(
-                              new Json().put("queue", queue).put("committed_offset", offset)));
-              out()
-                  .line(
-                      new Json()
-                          .put("consumer_group", name)
-                          .put("topic", topic.name)
-                          .put("epoch", now.epoch())
-                          .putObjects("queues", states));
-              return ExitCodes.OK;
-            }
-            var table = new Table("TOPIC", "QUEUE", "COMMITTED", "EPOCH");
-            now.offsets()
-                .forEach((queue, offset) -> table.row(topic.name, queue, offset, now.epoch()));
-            table.print(out());
-            Converters.timeOf(place)
-                .ifPresent(time -> out().line("reset to messages stored from " + time + " on"));
-            return ExitCodes.OK;
-          });
+      Admin admin = admin().withBaseline(confirmation.baseline(cluster(), topic.name));
+      var targets = new TreeMap<Integer, StartAt>();
+      queues.forEach(queue -> targets.put(queue, place));
+      if (!confirmation.isGiven()) {
+        new Previews(cluster())
+            .ofReset(name, topic.name, queues, place, targets::putAll)
+            .ifPresent(confirmation::ask);
+      }
+      CommittedOffsets now =
+          targets.isEmpty()
+              ? admin.seek(name, topic.name, place)
+              : admin.seek(name, topic.name, targets);
+      if (json()) {
+        var states = new ArrayList<Json>();
+        now.offsets()
+            .forEach(
+                (queue, offset) ->
+                    states.add(new Json().put("queue", queue).put("committed_offset", offset)));
+        out()
+            .line(
+                new Json()
+                    .put("consumer_group", name)
+                    .put("topic", topic.name)
+                    .put("epoch", now.epoch())
+                    .putObjects("queues", states));
+        return;
+      }
+      var table = new Table("TOPIC", "QUEUE", "COMMITTED", "EPOCH");
+      now.offsets().forEach((queue, offset) -> table.row(topic.name, queue, offset, now.epoch()));
+      table.print(out());
+      Converters.timeOf(place)
+          .ifPresent(time -> out().line("reset to messages stored from " + time + " on"));
     }
   }
 
-  private static int print(CliCommand command, List<ConsumerGroup> groups) {
+  private static void print(CliCommand command, List<ConsumerGroup> groups) {
     if (command.json()) {
       groups.forEach(group -> command.out().line(toJson(group)));
-      return ExitCodes.OK;
+      return;
     }
     var table = new Table("GROUP", "KIND", "FIFO", "MAX_ATTEMPTS", "FROM", "FILTER_KEEP");
     for (ConsumerGroup group : groups) {
@@ -497,7 +474,6 @@ public final class ConsumerGroupCommand extends ParentCommand {
                         .collect(Collectors.joining(", ")));
       }
     }
-    return ExitCodes.OK;
   }
 
   private static Json toJson(ConsumerGroup group) {

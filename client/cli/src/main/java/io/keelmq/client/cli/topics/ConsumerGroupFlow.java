@@ -3,7 +3,6 @@ package io.keelmq.client.cli.topics;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.MessageWriter;
-import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Json;
@@ -35,17 +34,13 @@ final class ConsumerGroupFlow {
     boolean history;
 
     @Override
-    public Integer call() {
+    protected void run() {
       if (history && name == null) {
         throw CliError.usage("--history needs the NAME of a group");
       }
-      return withCluster(this::show);
-    }
 
-    private int show(Session cluster) {
       Activity activity =
-          cluster
-              .inspector()
+          inspector()
               .activity(
                   GetActivityRequest.newBuilder()
                       .setConsumerGroup(history ? name : "")
@@ -55,7 +50,7 @@ final class ConsumerGroupFlow {
           && activity.getConsumerGroupsList().stream()
               .noneMatch(group -> group.getConsumerGroup().equals(name))) {
         // It fails with the reason.
-        cluster.inspector().consumerGroup(name);
+        inspector().consumerGroup(name);
       }
       if (history) {
         printHistory(activity.getHistoryList());
@@ -65,7 +60,7 @@ final class ConsumerGroupFlow {
                 .filter(each -> name == null || each.getConsumerGroup().equals(name))
                 .toList());
       }
-      return TopicCommand.end(activity.getUnreachableGroupsList());
+      TopicCommand.end(activity.getUnreachableGroupsList());
     }
 
     private void print(List<Backlog> backlogs) {
@@ -129,14 +124,11 @@ final class ConsumerGroupFlow {
     @Parameters(paramLabel = "NAME")
     String name;
 
-    int setPaused(boolean paused) {
-      return withCluster(
-          cluster -> {
-            cluster.admin().pauseConsumerGroup(name, paused);
-            return printResult(
-                new Json().put("consumer_group", name).put("paused", paused),
-                (paused ? "paused " : "resumed ") + name);
-          });
+    void setPaused(boolean paused) {
+      admin().pauseConsumerGroup(name, paused);
+      printResult(
+          new Json().put("consumer_group", name).put("paused", paused),
+          (paused ? "paused " : "resumed ") + name);
     }
   }
 
@@ -145,16 +137,16 @@ final class ConsumerGroupFlow {
       description = "Stops the deliveries to a consumer group. Its consumers stay connected.")
   static final class Pause extends Change {
     @Override
-    public Integer call() {
-      return setPaused(true);
+    protected void run() {
+      setPaused(true);
     }
   }
 
   @Command(name = "resume", description = "Continues the deliveries to a paused group.")
   static final class Resume extends Change {
     @Override
-    public Integer call() {
-      return setPaused(false);
+    protected void run() {
+      setPaused(false);
     }
   }
 }

@@ -5,9 +5,7 @@ import io.keelmq.client.KeelException;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Confirmation;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Previews;
-import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.client.cli.base.TopicOption;
 import io.keelmq.common.Json;
@@ -49,19 +47,14 @@ abstract class ConsumerGroupRemoval extends CliCommand {
     boolean ifUnused;
 
     @Override
-    public Integer call() {
+    protected void run() {
       if (force && ifUnused) {
         throw CliError.usage("give --force or --if-unused, not both");
       }
 
       boolean refusesMembers = ifUnused || (root().isInteractive() && !force);
-      return withCluster(
-          cluster -> {
-            check(cluster, Optional.empty(), refusesMembers)
-                .deleteConsumerGroup(name, !refusesMembers);
-            return printResult(
-                new Json().put("consumer_group", name).put("deleted", true), "deleted " + name);
-          });
+      check(Optional.empty(), refusesMembers).deleteConsumerGroup(name, !refusesMembers);
+      printResult(new Json().put("consumer_group", name).put("deleted", true), "deleted " + name);
     }
   }
 
@@ -73,17 +66,11 @@ abstract class ConsumerGroupRemoval extends CliCommand {
     @Mixin TopicOption topic;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            check(cluster, Optional.of(topic.name), !force).unsubscribe(name, topic.name, force);
-            return printResult(
-                new Json()
-                    .put("consumer_group", name)
-                    .put("topic", topic.name)
-                    .put("unsubscribed", true),
-                "removed " + topic.name + " from " + name);
-          });
+    protected void run() {
+      check(Optional.of(topic.name), !force).unsubscribe(name, topic.name, force);
+      printResult(
+          new Json().put("consumer_group", name).put("topic", topic.name).put("unsubscribed", true),
+          "removed " + topic.name + " from " + name);
     }
   }
 
@@ -91,11 +78,11 @@ abstract class ConsumerGroupRemoval extends CliCommand {
    * Returns the client for the change, if the command may go on. The broker looks for members
    * again.
    */
-  final Admin check(Session cluster, Optional<String> onlyTopic, boolean refusesMembers) {
-    Admin admin = cluster.admin().withBaseline(confirmation.baseline(cluster, ""));
+  final Admin check(Optional<String> onlyTopic, boolean refusesMembers) {
+    Admin admin = admin().withBaseline(confirmation.baseline(cluster(), ""));
     ConsumerGroupDescription group;
     try {
-      group = cluster.inspector().consumerGroup(name);
+      group = inspector().consumerGroup(name);
     } catch (KeelException e) {
       if (e.code() != Code.CONSUMER_GROUP_NOT_FOUND) {
         confirmation.ask(Previews.uncounted("deletes offsets of consumer group " + name, e));
@@ -109,10 +96,7 @@ abstract class ConsumerGroupRemoval extends CliCommand {
             .distinct()
             .toList();
     if (!members.isEmpty() && refusesMembers) {
-      throw new CliError(
-          ExitCodes.PRECONDITION,
-          Code.PRECONDITION_FAILED.name(),
-          hasMembers(members) + ": stop them first, or give --force");
+      throw CliError.precondition(hasMembers(members) + ": stop them first, or give --force");
     }
     if (!members.isEmpty() && !force) {
       warn(
@@ -120,7 +104,7 @@ abstract class ConsumerGroupRemoval extends CliCommand {
               + "; they create it again with default settings. --if-unused refuses this, --force hides this warning");
     }
     if (!confirmation.isGiven()) {
-      new Previews(cluster).ofForgetting(group, onlyTopic).ifPresent(confirmation::ask);
+      new Previews(cluster()).ofForgetting(group, onlyTopic).ifPresent(confirmation::ask);
     }
     return admin;
   }

@@ -3,7 +3,6 @@ package io.keelmq.client.cli.topics;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.Table;
@@ -51,39 +50,33 @@ final class LiteNamesCommand extends CliCommand {
   int max = 100;
 
   @Override
-  public Integer call() {
+  protected void run() {
     Limits.check("--max", max, 1, MAX_NAMES);
     if (group.isEmpty() && !client.isEmpty()) {
       throw CliError.usage("--client needs --group");
     }
-    return withCluster(
-        cluster -> {
-          var request =
-              ListLiteNamesRequest.newBuilder()
-                  .setTopic(topic)
-                  .setPrefix(prefix)
-                  .setAfter(after)
-                  .setConsumerGroup(group)
-                  .setClientId(client);
-          var names = new ArrayList<LiteName>();
-          do {
-            ListLiteNamesResponse page =
-                cluster
-                    .admin()
-                    .liteNames(request.setMax(Math.min(PAGE, max - names.size())).build());
-            names.addAll(page.getNamesList());
-            request.setAfter(page.getNextAfter());
-          } while (!request.getAfter().isEmpty() && names.size() < max);
-          if (json()) {
-            names.forEach(name -> out().line(toJson(name)));
-          } else {
-            table(names).print(out());
-          }
-          if (!request.getAfter().isEmpty()) {
-            note("more names follow: add --after=" + request.getAfter());
-          }
-          return ExitCodes.OK;
-        });
+    var request =
+        ListLiteNamesRequest.newBuilder()
+            .setTopic(topic)
+            .setPrefix(prefix)
+            .setAfter(after)
+            .setConsumerGroup(group)
+            .setClientId(client);
+    var names = new ArrayList<LiteName>();
+    do {
+      ListLiteNamesResponse page =
+          admin().liteNames(request.setMax(Math.min(PAGE, max - names.size())).build());
+      names.addAll(page.getNamesList());
+      request.setAfter(page.getNextAfter());
+    } while (!request.getAfter().isEmpty() && names.size() < max);
+    if (json()) {
+      names.forEach(name -> out().line(toJson(name)));
+    } else {
+      table(names).print(out());
+    }
+    if (!request.getAfter().isEmpty()) {
+      note("more names follow: add --after=" + request.getAfter());
+    }
   }
 
   private Table table(List<LiteName> names) {

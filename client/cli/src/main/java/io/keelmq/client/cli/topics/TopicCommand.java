@@ -5,7 +5,6 @@ import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Confirmation;
 import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Previews;
 import io.keelmq.client.cli.base.Table;
@@ -154,7 +153,7 @@ public final class TopicCommand extends ParentCommand {
     Duration liteExpiry;
 
     @Override
-    public Integer call() {
+    protected void run() {
       checkQueues(queues);
       var wanted =
           Topic.newBuilder()
@@ -167,31 +166,23 @@ public final class TopicCommand extends ParentCommand {
               .setBrokerChoosesQueue(queueChoice == QueueChoice.BROKER)
               .setDeduplication(deduplicate.value)
               .build();
-      return withCluster(
-          cluster -> {
-            Topic created = cluster.admin().createTopic(wanted, groups);
-            print(this, List.of(created));
-            if (created.getPendingGroupsCount() > 0) {
-              note(
-                  "not reached: %s; these broker groups get the topic by themselves"
-                      .formatted(String.join(", ", created.getPendingGroupsList())));
-            }
-            return ExitCodes.OK;
-          });
+      Topic created = admin().createTopic(wanted, groups);
+      print(this, List.of(created));
+      if (created.getPendingGroupsCount() > 0) {
+        note(
+            "not reached: %s; these broker groups get the topic by themselves"
+                .formatted(String.join(", ", created.getPendingGroupsList())));
+      }
     }
   }
 
   @Command(name = "list", description = "Lists all topics.")
   static final class ListAll extends CliCommand {
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            TopicListing list = cluster.admin().topicListing();
-            print(this, list.topics());
-            return end(
-                "topics of dead letters and retries can be missing", list.unreachableGroups());
-          });
+    protected void run() {
+      TopicListing list = admin().topicListing();
+      print(this, list.topics());
+      end("topics of dead letters and retries can be missing", list.unreachableGroups());
     }
   }
 
@@ -201,63 +192,58 @@ public final class TopicCommand extends ParentCommand {
     String name;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            TopicDescription description = cluster.admin().describeTopic(name);
-            if (json()) {
-              out().line(toJson(description));
-              return end(description.getUnreachableGroupsList());
-            }
-            print(this, List.of(description.getTopic()));
-            if (description.getTopic().getLiteExpiryMillis() > 0) {
-              out()
-                  .line(
-                      "A lite topic is deleted %s after its last send."
-                          .formatted(retention(description.getTopic().getLiteExpiryMillis())));
-            }
-            if (description.getTopic().getBrokerChoosesQueue()) {
-              out().line("The broker chooses the queues of Remoting sends.");
-            }
-            if (description.getTopic().getDeduplication() != Deduplicate.DEFAULT.value) {
-              out()
-                  .line(
-                      "Deduplication of Remoting sends is "
-                          + DeduplicationWord.of(description.getTopic())
-                          + ".");
-            }
-            out().line("");
-            var table = new Table("QUEUE", "GROUP", "FIRST", "END", "MESSAGES", "STATE");
-            for (QueueState queue : description.getQueuesList()) {
-              table.row(
-                  queue.getQueue(),
-                  queue.getBrokerGroup(),
-                  queue.getFirstOffset(),
-                  queue.getEndOffset(),
-                  queue.getEndOffset() - queue.getFirstOffset() - queue.getExpired(),
-                  takesMessages(description.getTopic(), queue.getQueue()) ? "open" : "closed");
-            }
-            table.print(out());
-            return end(description.getUnreachableGroupsList());
-          });
+    protected void run() {
+      TopicDescription description = admin().describeTopic(name);
+      if (json()) {
+        out().line(toJson(description));
+        end(description.getUnreachableGroupsList());
+        return;
+      }
+      print(this, List.of(description.getTopic()));
+      if (description.getTopic().getLiteExpiryMillis() > 0) {
+        out()
+            .line(
+                "A lite topic is deleted %s after its last send."
+                    .formatted(retention(description.getTopic().getLiteExpiryMillis())));
+      }
+      if (description.getTopic().getBrokerChoosesQueue()) {
+        out().line("The broker chooses the queues of Remoting sends.");
+      }
+      if (description.getTopic().getDeduplication() != Deduplicate.DEFAULT.value) {
+        out()
+            .line(
+                "Deduplication of Remoting sends is "
+                    + DeduplicationWord.of(description.getTopic())
+                    + ".");
+      }
+      out().line("");
+      var table = new Table("QUEUE", "GROUP", "FIRST", "END", "MESSAGES", "STATE");
+      for (QueueState queue : description.getQueuesList()) {
+        table.row(
+            queue.getQueue(),
+            queue.getBrokerGroup(),
+            queue.getFirstOffset(),
+            queue.getEndOffset(),
+            queue.getEndOffset() - queue.getFirstOffset() - queue.getExpired(),
+            takesMessages(description.getTopic(), queue.getQueue()) ? "open" : "closed");
+      }
+      table.print(out());
+      end(description.getUnreachableGroupsList());
     }
   }
 
   /** Ends a command that has printed what the reachable broker groups know. */
-  static int end(List<String> unreachableGroups) {
-    return end("queues are missing", unreachableGroups);
+  static void end(List<String> unreachableGroups) {
+    end("queues are missing", unreachableGroups);
   }
 
-  private static int end(String effect, List<String> unreachableGroups) {
+  private static void end(String effect, List<String> unreachableGroups) {
     if (!unreachableGroups.isEmpty()) {
-      throw new CliError(
-          ExitCodes.UNAVAILABLE,
-          "NO_LEADER",
+      throw CliError.noLeader(
           effect
               + ", because these broker groups did not answer: "
               + String.join(", ", unreachableGroups));
     }
-    return ExitCodes.OK;
   }
 
   @Command(
@@ -322,7 +308,7 @@ public final class TopicCommand extends ParentCommand {
     @Mixin Confirmation confirmation;
 
     @Override
-    public Integer call() {
+    protected void run() {
       if (queues == null
           && type == null
           && liteExpiry == null
@@ -364,20 +350,17 @@ public final class TopicCommand extends ParentCommand {
       if (queueChoice != null) {
         change.setBrokerChoosesQueue(queueChoice == QueueChoice.BROKER);
       }
-      return withCluster(
-          cluster -> {
-            Baseline baseline = confirmation.baseline(cluster, name);
-            if (!confirmation.isGiven()) {
-              new Previews(cluster).ofRetention(preview.build()).ifPresent(confirmation::ask);
-            }
-            if (change.getLiteExpiryMillis() > 0) {
-              confirmation.ask(
-                  "deletes each lite topic of %s that has had no send for %s, consumed or not"
-                      .formatted(name, retention(change.getLiteExpiryMillis())));
-            }
-            Topic altered = cluster.admin().withBaseline(baseline).alterTopic(change.build());
-            return print(this, List.of(altered));
-          });
+      Baseline baseline = confirmation.baseline(cluster(), name);
+      if (!confirmation.isGiven()) {
+        new Previews(cluster()).ofRetention(preview.build()).ifPresent(confirmation::ask);
+      }
+      if (change.getLiteExpiryMillis() > 0) {
+        confirmation.ask(
+            "deletes each lite topic of %s that has had no send for %s, consumed or not"
+                .formatted(name, retention(change.getLiteExpiryMillis())));
+      }
+      Topic altered = admin().withBaseline(baseline).alterTopic(change.build());
+      print(this, List.of(altered));
     }
   }
 
@@ -397,14 +380,11 @@ public final class TopicCommand extends ParentCommand {
     String namespace;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            cluster.admin().releaseNamespace(name, namespace);
-            return printResult(
-                new Json().put("topic", name).put("namespace", namespace).put("released", true),
-                "released namespace " + namespace + " from " + name);
-          });
+    protected void run() {
+      admin().releaseNamespace(name, namespace);
+      printResult(
+          new Json().put("topic", name).put("namespace", namespace).put("released", true),
+          "released namespace " + namespace + " from " + name);
     }
   }
 
@@ -416,17 +396,13 @@ public final class TopicCommand extends ParentCommand {
     @Mixin Confirmation confirmation;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            Baseline baseline = confirmation.baseline(cluster, name);
-            if (!confirmation.isGiven()) {
-              new Previews(cluster).ofDeletion(name).ifPresent(confirmation::ask);
-            }
-            cluster.admin().withBaseline(baseline).deleteTopic(name);
-            return printResult(
-                new Json().put("topic", name).put("deleted", true), "deleted " + name);
-          });
+    protected void run() {
+      Baseline baseline = confirmation.baseline(cluster(), name);
+      if (!confirmation.isGiven()) {
+        new Previews(cluster()).ofDeletion(name).ifPresent(confirmation::ask);
+      }
+      admin().withBaseline(baseline).deleteTopic(name);
+      printResult(new Json().put("topic", name).put("deleted", true), "deleted " + name);
     }
   }
 
@@ -436,7 +412,7 @@ public final class TopicCommand extends ParentCommand {
     }
   }
 
-  private static int print(CliCommand command, List<Topic> topics) {
+  private static void print(CliCommand command, List<Topic> topics) {
     var table = new Table("TOPIC", "TYPE", "QUEUES", "RETENTION", "QUEUE-BYTES");
     for (Topic topic : topics) {
       table
@@ -448,7 +424,7 @@ public final class TopicCommand extends ParentCommand {
               topic.getRetentionBytes() == 0 ? "unlimited" : topic.getRetentionBytes())
           .orJson(toJson(topic));
     }
-    return command.printRows(table);
+    command.printRows(table);
   }
 
   private static Json toJson(Topic topic) {

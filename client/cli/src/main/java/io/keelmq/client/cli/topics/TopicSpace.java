@@ -5,13 +5,10 @@ import io.keelmq.client.StartAt;
 import io.keelmq.client.bulk.BulkRun;
 import io.keelmq.client.bulk.Cleaning;
 import io.keelmq.client.bulk.Selection;
-import io.keelmq.client.cli.base.BulkProgress;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.Confirmation;
 import io.keelmq.client.cli.base.Converters;
-import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.Previews;
-import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
 import io.keelmq.common.Sizes;
@@ -57,33 +54,29 @@ final class TopicSpace {
     Order order;
 
     @Override
-    public Integer call() {
-      return withCluster(
-          cluster -> {
-            Activity activity =
-                cluster
-                    .inspector()
-                    .activity(
-                        GetActivityRequest.newBuilder()
-                            .setTopic(name == null ? "" : name)
-                            .setOnlyNamed(name != null)
-                            .build());
-            List<Row> rows =
-                name == null
-                    ? activity.getTopicsList().stream()
-                        .map(
-                            topic ->
-                                new Row(
-                                    topic.getTopic(),
-                                    -1,
-                                    topic.getMessages(),
-                                    topic.getBytes(),
-                                    topic.getBytesEstimated()))
-                        .toList()
-                    : queues(cluster.admin().describeTopic(name), activity);
-            print(rows.stream().sorted(comparator()).toList());
-            return TopicCommand.end(activity.getUnreachableGroupsList());
-          });
+    protected void run() {
+      Activity activity =
+          inspector()
+              .activity(
+                  GetActivityRequest.newBuilder()
+                      .setTopic(name == null ? "" : name)
+                      .setOnlyNamed(name != null)
+                      .build());
+      List<Row> rows =
+          name == null
+              ? activity.getTopicsList().stream()
+                  .map(
+                      topic ->
+                          new Row(
+                              topic.getTopic(),
+                              -1,
+                              topic.getMessages(),
+                              topic.getBytes(),
+                              topic.getBytesEstimated()))
+                  .toList()
+              : queues(admin().describeTopic(name), activity);
+      print(rows.stream().sorted(comparator()).toList());
+      TopicCommand.end(activity.getUnreachableGroupsList());
     }
 
     private List<Row> queues(TopicDescription description, Activity activity) {
@@ -161,29 +154,30 @@ final class TopicSpace {
     @Mixin Confirmation confirmation;
 
     @Override
-    public Integer call() {
+    protected void run() {
       var place = (StartAt.Fixed) Converters.startAt("--to", to, console().clock());
       var change = PreviewTopicChangeRequest.newBuilder().setTopic(name).setPurgeTo(place.from());
       if (queue != null) {
         change.setQueue(queue);
       }
-      return withCluster(cluster -> purge(cluster, change.build()));
+      purge(change.build());
     }
 
-    private int purge(Session cluster, PreviewTopicChangeRequest change) {
+    private void purge(PreviewTopicChangeRequest change) {
       // Also with --yes, because the offsets of the preview mean nothing in another topic.
-      Admin admin = cluster.admin().withBaseline(cluster.admin().baseline(name));
-      TopicLoss loss = cluster.inspector().preview(change);
+      Admin admin = admin().withBaseline(admin().baseline(name));
+      TopicLoss loss = inspector().preview(change);
       TopicCommand.end(loss.getUnreachableGroupsList());
       var result = new Json().put("topic", name).put("selected", loss.getMessages());
       String effect = Previews.text(change, loss).orElse("deletes no message");
       if (dryRun || loss.getMessages() == 0) {
-        return printResult(result.put("purged", 0), "this " + effect);
+        printResult(result.put("purged", 0), "this " + effect);
+        return;
       }
       confirmation.ask(effect);
       Cleaning purge = Cleaning.purge(() -> admin, Selection.purged(name, loss));
       try {
-        new BulkProgress(console()).run(purge);
+        runInBulk(purge);
       } finally {
         // Also after an error: the operator needs to know what is gone.
         BulkRun.Progress end = purge.progress();
@@ -191,7 +185,6 @@ final class TopicSpace {
             result.put("purged", end.done()),
             "purged %d of %d messages".formatted(end.done(), end.total()));
       }
-      return ExitCodes.OK;
     }
   }
 }

@@ -78,7 +78,9 @@ class ConfirmationTest {
             System::nanoTime,
             new Stop());
     var command = new Delete(console);
-    new CommandLine(command).setCaseInsensitiveEnumValuesAllowed(true).parseArgs(arguments);
+    var line = new CommandLine(command).setCaseInsensitiveEnumValuesAllowed(true);
+    Converters.register(line);
+    line.parseArgs(arguments);
     command.confirmation.ask("deletes 3 messages");
   }
 }
