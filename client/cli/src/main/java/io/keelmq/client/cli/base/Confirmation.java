@@ -4,6 +4,8 @@ import io.keelmq.v1.Baseline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -23,9 +25,13 @@ public final class Confirmation {
       description = "do not ask for confirmation")
   private boolean yes;
 
-  /** Whether {@code --yes} was given, so that a command need not count. */
-  public boolean isGiven() {
-    return yes;
+  /**
+   * As {@link #ask}, for an effect that the brokers count. With {@code --yes} nothing is counted.
+   */
+  public void askAbout(Supplier<Optional<String>> effect) {
+    if (!yes) {
+      effect.get().ifPresent(this::ask);
+    }
   }
 
   /**

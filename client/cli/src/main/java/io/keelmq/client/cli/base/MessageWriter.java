@@ -11,10 +11,13 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Writes messages, one per line. For one thread. */
 public final class MessageWriter {
@@ -47,8 +50,6 @@ public final class MessageWriter {
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
-  private static final String[] HEADS = {"QUEUE", "OFFSET", "STORED", "KEY", "BODY"};
-  private static final int[] WIDTHS = {5, 10, 24, 12, 0};
 
   /** A table shows this many characters of a body or of the keys. */
   private static final int MAX_CELL = 200;
@@ -105,36 +106,26 @@ public final class MessageWriter {
   }
 
   private void row(ReadMessage message, Extra... extras) {
-    var widths = new int[HEADS.length + extras.length];
-    var heads = new String[widths.length];
     String key = message.keys().isEmpty() ? "-" : String.join(",", message.keys());
-    String[] own = {
-      Integer.toString(message.queue()),
-      Long.toString(message.offset()),
-      time(message.storeTime()),
-      Table.printable(cut(key, "...")),
-      Table.printable(body(message))
-    };
-    var cells = new String[widths.length];
-    // Extra columns follow the offset. The body stays last, because its length varies.
-    for (int i = 0; i < widths.length; i++) {
-      int extra = i - 2;
-      if (extra >= 0 && extra < extras.length) {
-        widths[i] = extras[extra].width();
-        heads[i] = extras[extra].head();
-        cells[i] = Table.printable(extras[extra].cell());
-      } else {
-        int from = extra < 0 ? i : i - extras.length;
-        widths[i] = WIDTHS[from];
-        heads[i] = HEADS[from];
-        cells[i] = own[from];
-      }
-    }
+    var columns =
+        new ArrayList<>(
+            List.of(column("QUEUE", 5, message.queue()), column("OFFSET", 10, message.offset())));
+    columns.addAll(List.of(extras));
+    columns.add(column("STORED", 24, time(message.storeTime())));
+    columns.add(column("KEY", 12, cut(key, "...")));
+    // The body comes last, because its length varies.
+    columns.add(column("BODY", 0, body(message)));
+    int[] widths = columns.stream().mapToInt(Extra::width).toArray();
     if (!headPrinted) {
       headPrinted = true;
-      out.line(Table.line(heads, widths));
+      out.line(Table.line(columns.stream().map(Extra::head).toArray(String[]::new), widths));
     }
-    out.line(Table.line(cells, widths));
+    Stream<String> cells = columns.stream().map(Extra::cell).map(Table::printable);
+    out.line(Table.line(cells.toArray(String[]::new), widths));
+  }
+
+  private static Extra column(String head, int width, Object cell) {
+    return new Extra(head, width, cell.toString(), json -> {});
   }
 
   /** Adds the stored body, and the unpacked one if it is gzip. */

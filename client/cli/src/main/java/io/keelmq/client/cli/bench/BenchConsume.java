@@ -83,7 +83,6 @@ final class BenchConsume extends SendingCommand {
                   tally.take(message);
                   return Verdict.ACK;
                 });
-
     var listening = new ArrayList<Consumer>();
     ServerCost before = readings.get();
     long began = System.nanoTime();

@@ -54,7 +54,6 @@ final class BenchProduce extends SendingCommand {
     createTopic();
     Supplier<ServerCost> readings = ServerCost.readings(cluster(), console().clock());
     try (LoadRun run = load(producers, inFlight, rate)) {
-
       run.start(Long.MAX_VALUE);
       long warmUpBegan = System.nanoTime();
       await(run, () -> System.nanoTime() - warmUpBegan >= warmUp.toNanos());

@@ -179,8 +179,8 @@ final class BrokerGroupsCommand extends CliCommand {
 
     @Override
     protected void run() {
-      if (force && !confirmation.isGiven()) {
-        new Previews(cluster()).ofRemoval(group).ifPresent(confirmation::ask);
+      if (force) {
+        confirmation.askAbout(() -> new Previews(cluster()).ofRemoval(group));
       }
       long startNanos = System.nanoTime();
       BrokerGroup now = topology().removeGroup(group, force);

@@ -5,7 +5,6 @@ import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Session;
 import io.keelmq.common.Durations;
-import io.keelmq.common.HostPort;
 import io.keelmq.common.Json;
 import io.keelmq.v1.GroupReplica;
 import io.keelmq.v1.MemberStage;
@@ -17,7 +16,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -105,19 +103,6 @@ abstract class MemberChangeCommand extends CliCommand {
         : "%s was removed from group %s".formatted(node, group);
   }
 
-  static void checkAddresses(String raft, String client) {
-    checkAddress("--raft", raft, HostPort::parse);
-    checkAddress("--client", client, HostPort::parseForClients);
-  }
-
-  private static void checkAddress(String option, String address, Consumer<String> parser) {
-    try {
-      parser.accept(address);
-    } catch (IllegalArgumentException e) {
-      throw CliError.usage(option + " " + address + ": " + e.getMessage());
-    }
-  }
-
   static void aMoment() {
     CompletableFuture.runAsync(() -> {}, SOON).join();
   }
@@ -133,19 +118,7 @@ abstract class MemberChangeCommand extends CliCommand {
   static final class Add extends MemberChangeCommand {
     @Mixin BrokerGroupOption brokerGroup;
 
-    @Option(
-        names = "--raft",
-        required = true,
-        paramLabel = "HOST:PORT",
-        description = "raft.advertised of the replica")
-    String raft;
-
-    @Option(
-        names = "--client",
-        required = true,
-        paramLabel = "HOST:PORT",
-        description = "client.advertised of the replica")
-    String client;
+    @Mixin BrokerAddresses addresses;
 
     @Option(names = "--learner", description = "keep it a learner until `cluster promote`")
     boolean learner;
@@ -160,8 +133,8 @@ abstract class MemberChangeCommand extends CliCommand {
 
     @Override
     protected void run() {
-      checkAddresses(raft, client);
-      topology().add(brokerGroup.name, node, raft, client, learner);
+      addresses.check();
+      topology().add(brokerGroup.name, node, addresses.raft, addresses.client, learner);
       await(cluster(), brokerGroup.name, node, wait, this::isDone).ifPresent(this::print);
     }
 

@@ -25,19 +25,7 @@ final class ReplaceCommand extends CliCommand {
   @Parameters(index = "1", paramLabel = "NEW", description = "name of the new broker")
   String coming;
 
-  @Option(
-      names = "--raft",
-      required = true,
-      paramLabel = "HOST:PORT",
-      description = "raft.advertised of NEW")
-  String raft;
-
-  @Option(
-      names = "--client",
-      required = true,
-      paramLabel = "HOST:PORT",
-      description = "client.advertised of NEW")
-  String client;
+  @Mixin BrokerAddresses addresses;
 
   @Mixin BrokerGroupOption.OrAll brokerGroup;
 
@@ -50,8 +38,8 @@ final class ReplaceCommand extends CliCommand {
 
   @Override
   protected void run() {
-    MemberChangeCommand.checkAddresses(raft, client);
-    var change = new Replacement.Wish(leaving, coming, raft, client);
+    addresses.check();
+    var change = new Replacement.Wish(leaving, coming, addresses.raft, addresses.client);
     if (brokerGroup.name.isEmpty()) {
       new BrokerReplacement(
               topology()::status,

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -24,19 +25,7 @@ final class StandbyCommand extends CliCommand {
   @Parameters(paramLabel = "NODE", description = "name of the broker (its setting node)")
   String node;
 
-  @Option(
-      names = "--raft",
-      required = true,
-      paramLabel = "HOST:PORT",
-      description = "its raft.advertised")
-  String raft;
-
-  @Option(
-      names = "--client",
-      required = true,
-      paramLabel = "HOST:PORT",
-      description = "its client.advertised")
-  String client;
+  @Mixin BrokerAddresses addresses;
 
   @Option(
       names = "--wait",
@@ -47,12 +36,12 @@ final class StandbyCommand extends CliCommand {
 
   @Override
   protected void run() {
-    MemberChangeCommand.checkAddresses(raft, client);
+    addresses.check();
     var standby =
         GroupReplica.newBuilder()
             .setNode(node)
-            .setRaftAddress(raft)
-            .setClientAddress(client)
+            .setRaftAddress(addresses.raft)
+            .setClientAddress(addresses.client)
             .build();
     List<String> groups = groups(cluster());
     groups.forEach(group -> add(cluster(), group, standby, wait));

@@ -435,14 +435,12 @@ public final class DlqCommand extends ParentCommand {
         20,
         cell,
         json -> {
-          if (source.isPresent() && source.get().queue() < 0) {
-            json.put("source_topic", source.get().topic()).putNull("source_queue", "source_offset");
-          } else if (source.isPresent()) {
-            json.put("source_topic", source.get().topic())
-                .put("source_queue", source.get().queue())
+          json.put("source_topic", source.map(MessagePlace::topic));
+          if (source.isPresent() && source.get().queue() >= 0) {
+            json.put("source_queue", source.get().queue())
                 .put("source_offset", source.get().offset());
           } else {
-            json.putNull("source_topic", "source_queue", "source_offset");
+            json.putNull("source_queue", "source_offset");
           }
         });
   }

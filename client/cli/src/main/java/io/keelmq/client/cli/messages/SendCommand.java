@@ -239,7 +239,6 @@ public final class SendCommand extends CliCommand {
       try {
         if (single != null) {
           send(sink, receipts, 1, message(single));
-
         } else {
           sendLines(sink, receipts);
         }

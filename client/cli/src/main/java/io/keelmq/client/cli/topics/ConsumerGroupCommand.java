@@ -60,13 +60,11 @@ public final class ConsumerGroupCommand extends ParentCommand {
 
   /** The kinds, as spelled on the command line. */
   enum Kind {
-    LEASE(ConsumerGroupKind.LEASE),
-    OFFSET(ConsumerGroupKind.OFFSET);
+    LEASE,
+    OFFSET;
 
-    final ConsumerGroupKind value;
-
-    Kind(ConsumerGroupKind value) {
-      this.value = value;
+    ConsumerGroupKind value() {
+      return ConsumerGroupKind.valueOf(name());
     }
   }
 
@@ -138,7 +136,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
       var wanted =
           ConsumerGroup.newBuilder()
               .setConsumerGroup(name)
-              .setKind(kind == null ? ConsumerGroupKind.OFFSET : kind.value)
+              .setKind(kind == null ? ConsumerGroupKind.OFFSET : kind.value())
               .setFifo(fifo)
               .setMaxAttempts(maxAttempts == null ? 0 : maxAttempts)
               .setFromLatest(from == Begin.LATEST);
@@ -149,7 +147,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
         wanted.setFilterKeepMillis(filterKeep.toMillis());
       }
       ConsumerGroup made = admin().createConsumerGroup(wanted.build());
-      if (kind != null && made.getKind() != kind.value) {
+      if (kind != null && made.getKind() != kind.value()) {
         // Without --kind, any kind that the first use of the group selected is accepted.
         throw new CliError(
             ExitCodes.PRECONDITION,
@@ -258,7 +256,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
             "--fifo and --max-attempts apply to lease groups only: leave them out");
       }
       var wanted =
-          ConsumerGroup.newBuilder().setConsumerGroup(name).setKind(kind.value).setFifo(fifo);
+          ConsumerGroup.newBuilder().setConsumerGroup(name).setKind(kind.value()).setFifo(fifo);
       if (maxAttempts != null) {
         Limits.check("--max-attempts", maxAttempts, 1, MAX_ATTEMPTS);
         wanted.setMaxAttempts(maxAttempts);
@@ -391,11 +389,8 @@ public final class ConsumerGroupCommand extends ParentCommand {
       Admin admin = admin().withBaseline(confirmation.baseline(cluster(), topic.name));
       var targets = new TreeMap<Integer, StartAt>();
       queues.forEach(queue -> targets.put(queue, place));
-      if (!confirmation.isGiven()) {
-        new Previews(cluster())
-            .ofReset(name, topic.name, queues, place, targets::putAll)
-            .ifPresent(confirmation::ask);
-      }
+      confirmation.askAbout(
+          () -> new Previews(cluster()).ofReset(name, topic.name, queues, place, targets::putAll));
       CommittedOffsets now =
           targets.isEmpty()
               ? admin.seek(name, topic.name, place)

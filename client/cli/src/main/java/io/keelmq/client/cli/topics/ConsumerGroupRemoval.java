@@ -103,9 +103,7 @@ abstract class ConsumerGroupRemoval extends CliCommand {
           hasMembers(members)
               + "; they create it again with default settings. --if-unused refuses this, --force hides this warning");
     }
-    if (!confirmation.isGiven()) {
-      new Previews(cluster()).ofForgetting(group, onlyTopic).ifPresent(confirmation::ask);
-    }
+    confirmation.askAbout(() -> new Previews(cluster()).ofForgetting(group, onlyTopic));
     return admin;
   }
 

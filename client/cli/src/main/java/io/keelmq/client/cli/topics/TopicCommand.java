@@ -46,18 +46,16 @@ import picocli.CommandLine.Parameters;
 public final class TopicCommand extends ParentCommand {
   /** The types, as spelled on the command line. */
   enum Type {
-    NORMAL(TopicType.NORMAL),
-    FIFO(TopicType.FIFO),
-    DELAY(TopicType.DELAY),
-    TRANSACTION(TopicType.TRANSACTION),
-    PRIORITY(TopicType.PRIORITY),
-    LITE(TopicType.LITE),
-    MIXED(TopicType.MIXED);
+    NORMAL,
+    FIFO,
+    DELAY,
+    TRANSACTION,
+    PRIORITY,
+    LITE,
+    MIXED;
 
-    final TopicType value;
-
-    Type(TopicType value) {
-      this.value = value;
+    TopicType value() {
+      return TopicType.valueOf(name());
     }
   }
 
@@ -158,7 +156,7 @@ public final class TopicCommand extends ParentCommand {
       var wanted =
           Topic.newBuilder()
               .setTopic(name)
-              .setType(type.value)
+              .setType(type.value())
               .setQueues(queues)
               .setRetentionMillis(retention.toMillis())
               .setLiteExpiryMillis(liteExpiry.toMillis())
@@ -309,29 +307,16 @@ public final class TopicCommand extends ParentCommand {
 
     @Override
     protected void run() {
-      if (queues == null
-          && type == null
-          && liteExpiry == null
-          && retention == null
-          && retentionBytes == null
-          && queueChoice == null
-          && deduplicate == null
-          && groups.isEmpty()) {
-        throw CliError.usage(
-            "nothing to change: give --queues, --type, --retention, --retention-bytes, --queue-choice, --deduplicate, --lite-expiry or --groups");
-      }
-      var change =
-          AlterTopicRequest.newBuilder()
-              .setTopic(name)
-              .setCountsOpenQueues(true)
-              .addAllGroups(groups);
+      var unchanged =
+          AlterTopicRequest.newBuilder().setTopic(name).setCountsOpenQueues(true).build();
+      var change = unchanged.toBuilder().addAllGroups(groups);
       var preview = PreviewTopicChangeRequest.newBuilder().setTopic(name);
       if (queues != null) {
         checkQueues(queues);
         change.setQueues(queues);
       }
       if (type != null) {
-        change.setType(type.value);
+        change.setType(type.value());
       }
       if (retention != null) {
         change.setRetentionMillis(retention.toMillis());
@@ -350,10 +335,12 @@ public final class TopicCommand extends ParentCommand {
       if (queueChoice != null) {
         change.setBrokerChoosesQueue(queueChoice == QueueChoice.BROKER);
       }
-      Baseline baseline = confirmation.baseline(cluster(), name);
-      if (!confirmation.isGiven()) {
-        new Previews(cluster()).ofRetention(preview.build()).ifPresent(confirmation::ask);
+      if (change.build().equals(unchanged)) {
+        throw CliError.usage(
+            "nothing to change: give --queues, --type, --retention, --retention-bytes, --queue-choice, --deduplicate, --lite-expiry or --groups");
       }
+      Baseline baseline = confirmation.baseline(cluster(), name);
+      confirmation.askAbout(() -> new Previews(cluster()).ofRetention(preview.build()));
       if (change.getLiteExpiryMillis() > 0) {
         confirmation.ask(
             "deletes each lite topic of %s that has had no send for %s, consumed or not"
@@ -398,9 +385,7 @@ public final class TopicCommand extends ParentCommand {
     @Override
     protected void run() {
       Baseline baseline = confirmation.baseline(cluster(), name);
-      if (!confirmation.isGiven()) {
-        new Previews(cluster()).ofDeletion(name).ifPresent(confirmation::ask);
-      }
+      confirmation.askAbout(() -> new Previews(cluster()).ofDeletion(name));
       admin().withBaseline(baseline).deleteTopic(name);
       printResult(new Json().put("topic", name).put("deleted", true), "deleted " + name);
     }
