@@ -89,7 +89,7 @@ public enum RemotingJava {
     // A folder of its own, because another JVM may compile or run the same program.
     Path parent = Files.createDirectories(Toolchain.BUILD.resolve(tool));
     Path folder = Files.createTempDirectory(parent, mainClass);
-    var javac = new ArrayList<>(List.of(Toolchain.jdk("javac")));
+    var javac = new ArrayList<>(List.of(Distribution.jdk("javac")));
     Distribution.QUICK_START.forEach(option -> javac.add("-J" + option));
     javac.addAll(List.of("-Xlint:all,-path,-classfile", "-Werror", "-encoding", "UTF-8"));
     javac.addAll(List.of("-proc:none", "-d", folder.toString(), "-cp", jars));

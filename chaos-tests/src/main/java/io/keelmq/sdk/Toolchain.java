@@ -101,14 +101,10 @@ public enum Toolchain {
 
   /** The command of a small JVM that starts quickly. */
   static List<String> javaCommand(String... arguments) {
-    var command = new ArrayList<>(List.of(jdk("java"), "-Xmx256m"));
+    var command = new ArrayList<>(List.of(Distribution.jdk("java"), "-Xmx256m"));
     command.addAll(Distribution.QUICK_START);
     command.addAll(List.of(arguments));
     return command;
-  }
-
-  static String jdk(String program) {
-    return Path.of(System.getProperty("java.home"), "bin", program).toString();
   }
 
   static Path jar(String version) {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.local.PortPlan;
+import io.keelmq.embedded.PortRuns;
 import io.keelmq.sdk.Processes;
 import java.io.IOException;
 import java.net.URI;
@@ -135,7 +135,7 @@ class InstallTest {
         .filter(
             each ->
                 IntStream.of(9876, 8081, 8091, 10911)
-                    .allMatch(port -> PortPlan.isFree(port + each)))
+                    .allMatch(port -> PortRuns.isFree(port + each)))
         .findFirst()
         .orElseThrow();
   }

@@ -4,7 +4,6 @@ import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.HomePath;
 import io.keelmq.common.Json;
 import io.keelmq.common.Paragraph;
-import io.keelmq.common.Quantities;
 import io.keelmq.local.ClusterFailure.Kind;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,7 +11,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -51,18 +49,6 @@ public final class ClusterCommand implements Runnable {
   public enum Output {
     table,
     json
-  }
-
-  /** A duration such as 10s; a plain number means seconds. */
-  static final class Length implements CommandLine.ITypeConverter<Duration> {
-    @Override
-    public Duration convert(String text) {
-      try {
-        return Quantities.durationOrSeconds(text);
-      } catch (Quantities.Refused e) {
-        throw new CommandLine.TypeConversionException(e.getMessage());
-      }
-    }
   }
 
   @Option(
@@ -179,7 +165,6 @@ public final class ClusterCommand implements Runnable {
         names = "--timeout",
         paramLabel = "TIME",
         defaultValue = "10s",
-        converter = Length.class,
         description = "Kill nodes that run longer than this (default: ${DEFAULT-VALUE}).")
     Duration timeout;
 
@@ -225,10 +210,9 @@ public final class ClusterCommand implements Runnable {
       Node node = cluster.node(name);
       long pid = cluster.pid(node);
       String done = act(cluster, node);
-      Function<Long, String> was = number -> number == 0 ? "" : " (pid " + number + ")";
       parent.print(
           new Json().put("id", node.id()).put("done", done).put("pid", cluster.pid(node)),
-          done + " " + node.id() + was.apply(pid));
+          done + " " + node.id() + (pid == 0 ? "" : " (pid " + pid + ")"));
       return 0;
     }
   }

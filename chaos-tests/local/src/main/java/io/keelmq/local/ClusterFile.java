@@ -2,7 +2,6 @@ package io.keelmq.local;
 
 import java.io.IOException;
 import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -11,7 +10,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.TreeMap;
 
 /**
  * The state of a local cluster between two commands: its nodes, their processes, and whether it was
@@ -86,7 +84,7 @@ record ClusterFile(
   }
 
   void save(Path dir) {
-    var lines = new TreeMap<String, String>();
+    var lines = new Properties();
     lines.put("format", FORMAT);
     lines.put("initialized", Boolean.toString(initialized));
     lines.put("nodes", String.join(",", nodes.stream().map(Node::id).toList()));
@@ -106,11 +104,11 @@ record ClusterFile(
       }
     }
     brokerSettings.forEach((key, value) -> lines.put("set." + key, value));
-    var text = new StringBuilder();
-    lines.forEach((key, value) -> text.append(key).append('=').append(escape(value)).append('\n'));
     Path next = dir.resolve(NAME + ".next");
     try {
-      Files.writeString(next, text, StandardCharsets.UTF_8);
+      try (var out = Files.newBufferedWriter(next)) {
+        lines.store(out, null);
+      }
       Files.move(next, dir.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       throw new ClusterFailure("cannot write " + dir.resolve(NAME) + ": " + e, e);
@@ -152,9 +150,5 @@ record ClusterFile(
       throw new IllegalArgumentException(key + " is missing");
     }
     return value;
-  }
-
-  private static String escape(String value) {
-    return value.replace("\\", "\\\\").replace("\n", "\\n");
   }
 }

@@ -70,7 +70,6 @@ final class ClusterStartCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "TIME",
       defaultValue = "60s",
-      converter = ClusterCommand.Length.class,
       description = "How long to wait until all nodes are ready (default: ${DEFAULT-VALUE}).")
   Duration timeout;
 

@@ -79,6 +79,11 @@ public record Distribution(Path home) {
         main.map(Distribution::jarOrFolder).stream().toList());
   }
 
+  /** A program of this process's JDK, such as {@code javac}. */
+  public static String jdk(String program) {
+    return Path.of(System.getProperty("java.home"), "bin", program).toString();
+  }
+
   /** The entry of the class path that has a class. */
   public static Path jarOrFolder(Class<?> type) {
     return Path.of(URI.create(type.getProtectionDomain().getCodeSource().getLocation().toString()));
@@ -97,7 +102,7 @@ public record Distribution(Path home) {
   private List<String> javaCommand(
       String mainClass, List<String> jvmOptions, List<Path> extraClassPath) {
     var command = new ArrayList<String>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.add(jdk("java"));
     if (Runtime.version().feature() >= 24) {
       // RocksDB and netty load native code and use Unsafe; JVMs from version 24 on warn otherwise.
       command.add("--enable-native-access=ALL-UNNAMED");

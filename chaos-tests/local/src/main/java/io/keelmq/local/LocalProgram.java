@@ -4,7 +4,9 @@ import io.keelmq.common.Build;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.common.HomePath;
 import io.keelmq.common.ProcessCharset;
+import io.keelmq.common.Quantities;
 import java.nio.file.Path;
+import java.time.Duration;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ScopeType;
@@ -40,6 +42,7 @@ public final class LocalProgram {
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setAllowSubcommandsAsOptionParameters(true)
         .registerConverter(Path.class, HomePath::of)
+        .registerConverter(Duration.class, LocalProgram::duration)
         .setExecutionExceptionHandler(
             (failure, line, parsed) -> {
               if (failure instanceof ClusterFailure known) {
@@ -49,6 +52,15 @@ public final class LocalProgram {
               throw failure;
             })
         .execute(args);
+  }
+
+  /** A duration such as 10s; a plain number means seconds. */
+  private static Duration duration(String text) {
+    try {
+      return Quantities.durationOrSeconds(text);
+    } catch (Quantities.Refused e) {
+      throw new CommandLine.TypeConversionException(e.getMessage());
+    }
   }
 
   /** Also for subcommands. */

@@ -39,10 +39,7 @@ public final class LocalReplacement {
    *     again
    */
   public Node run(Node leaving, Duration limit, Consumer<Node> prepare, Consumer<String> progress) {
-    if (!leaving.isBroker()) {
-      throw new ClusterFailure(
-          Kind.USAGE, leaving.id() + " is a name server: only brokers are members of a group");
-    }
+    requireBroker(leaving);
     Node coming = begin(leaving, prepare);
     if (!cluster.isRunning(coming)) {
       cluster.startNode(coming);
@@ -56,7 +53,7 @@ public final class LocalReplacement {
             admin::replacing,
             change,
             System::nanoTime,
-            LocalReplacement::pause);
+            () -> LockSupport.parkNanos(PAUSE_NANOS));
     try {
       replacement.run(limit, progress);
     } catch (RequestRejected e) {
@@ -68,8 +65,11 @@ public final class LocalReplacement {
     return coming;
   }
 
-  private static void pause() {
-    LockSupport.parkNanos(PAUSE_NANOS);
+  static void requireBroker(Node node) {
+    if (!node.isBroker()) {
+      throw new ClusterFailure(
+          Kind.USAGE, node.id() + " is a name server: only brokers are members of a group");
+    }
   }
 
   /** The new broker; created here unless an earlier attempt created it. */

@@ -14,7 +14,6 @@ import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -38,7 +37,6 @@ final class MemberCommands {
         names = "--timeout",
         paramLabel = "TIME",
         defaultValue = "60s",
-        converter = ClusterCommand.Length.class,
         description = "How long to wait until it votes (default: ${DEFAULT-VALUE}).")
     Duration timeout;
 
@@ -101,13 +99,10 @@ final class MemberCommands {
   static final class Add implements Callable<Integer> {
     @CommandLine.ParentCommand ClusterCommand parent;
 
-    @Mixin SeedFrom seedFrom;
-
     @Option(
         names = "--timeout",
         paramLabel = "TIME",
         defaultValue = "60s",
-        converter = ClusterCommand.Length.class,
         description = "How long to wait until it votes (default: ${DEFAULT-VALUE}).")
     Duration timeout;
 
@@ -115,19 +110,15 @@ final class MemberCommands {
     public Integer call() {
       LocalCluster cluster = parent.openToStart();
       Node node = cluster.addNode();
-      boolean announced = false;
       try {
-        seedFrom.layInto(cluster, node);
         ask(
             cluster,
             admin ->
                 admin.addReplica(
                     GROUP, node.id(), node.raft().toString(), node.client().toString(), false));
-        announced = true;
-      } finally {
-        if (!announced) {
-          cluster.removeNode(node, Duration.ZERO);
-        }
+      } catch (RuntimeException e) {
+        cluster.removeNode(node, Duration.ZERO);
+        throw e;
       }
       cluster.startNode(node);
       cluster.awaitVoter(node, timeout);
@@ -149,16 +140,12 @@ final class MemberCommands {
         names = "--timeout",
         paramLabel = "TIME",
         defaultValue = "60s",
-        converter = ClusterCommand.Length.class,
         description = "How long to wait until it is removed (default: ${DEFAULT-VALUE}).")
     Duration timeout;
 
     @Override
     String act(LocalCluster cluster, Node node) {
-      if (!node.isBroker()) {
-        throw new ClusterFailure(
-            Kind.USAGE, node.id() + " is a name server: only brokers are members of a group");
-      }
+      LocalReplacement.requireBroker(node);
       ask(
           cluster,
           admin -> {
@@ -193,13 +180,10 @@ final class MemberCommands {
     @Parameters(paramLabel = "NODE", description = "n1.. or leader; it need not run.")
     String name;
 
-    @Mixin SeedFrom seedFrom;
-
     @Option(
         names = "--timeout",
         paramLabel = "TIME",
         defaultValue = "2m",
-        converter = ClusterCommand.Length.class,
         description = "How long to wait until NODE is removed (default: ${DEFAULT-VALUE}).")
     Duration timeout;
 
@@ -212,11 +196,7 @@ final class MemberCommands {
           admin -> {
             Node coming =
                 new LocalReplacement(cluster, admin)
-                    .run(
-                        leaving,
-                        timeout,
-                        node -> seedFrom.layInto(cluster, node),
-                        System.err::println);
+                    .run(leaving, timeout, node -> {}, System.err::println);
             parent.print(
                 new Json()
                     .put("id", coming.id())

@@ -1,5 +1,6 @@
 package io.keelmq.local;
 
+import io.keelmq.embedded.PortRuns;
 import io.keelmq.local.ClusterFailure.Kind;
 import io.keelmq.local.NodeStatus.State;
 import java.io.IOException;
@@ -269,7 +270,7 @@ final class NodeProcesses implements NodeRunner {
     ports.forEach(
         (use, port) -> {
           // A process that has just ended may take a moment to release its ports.
-          if (!Waiting.until(PORT_DEADLINE, () -> PortPlan.isFree(port))) {
+          if (!Waiting.until(PORT_DEADLINE, () -> PortRuns.isFree(port))) {
             throw new ClusterFailure(
                 Kind.PRECONDITION,
                 ("port %d (%s of %s) is in use by another program: stop it, or choose others with"

@@ -1,7 +1,9 @@
 package io.keelmq.local;
 
+import io.keelmq.common.HostPort;
 import io.keelmq.embedded.PortRuns;
 import java.io.IOException;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -131,8 +133,13 @@ public sealed interface PortPlan {
     return 11_930 + 3 * number(broker) + offset(nodes);
   }
 
-  static boolean isFree(int port) {
-    return PortRuns.isFree(port);
+  /** Whether a server accepts a connection at this address. */
+  static boolean accepts(HostPort address) {
+    try (var socket = new Socket(address.host(), address.port())) {
+      return socket.isConnected();
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   /**

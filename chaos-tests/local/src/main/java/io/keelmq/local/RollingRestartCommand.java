@@ -32,7 +32,6 @@ final class RollingRestartCommand implements Callable<Integer> {
       names = "--graceful",
       paramLabel = "TIME",
       defaultValue = "75s",
-      converter = ClusterCommand.Length.class,
       description = "Kill a node that takes longer to stop (default: ${DEFAULT-VALUE}).")
   Duration graceful;
 
@@ -40,7 +39,6 @@ final class RollingRestartCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "TIME",
       defaultValue = "60s",
-      converter = ClusterCommand.Length.class,
       description =
           "How long to wait until a node is ready and has caught up (default: ${DEFAULT-VALUE}).")
   Duration timeout;

@@ -48,7 +48,7 @@ public final class Sandbox {
   public static int run(Class<?> main, List<String> arguments)
       throws IOException, InterruptedException {
     var command = new ArrayList<>(UNSHARE);
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.add(Distribution.jdk("java"));
     command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
     command.add("-D" + OUTSIDE + "=" + namespace());
     // The program must find a broker at its new address at once. gRPC reads the second property.

@@ -52,7 +52,7 @@ final class DamageRounds {
 
   static Part run(Drill drill) throws IOException {
     Random random = drill.seed().random();
-    List<Way> ways = waysInTurn(drill.own, random);
+    List<Way> ways = waysInTurn(random);
     var plan =
         drill
             .plan(workload(), 500, 0)
@@ -80,10 +80,10 @@ final class DamageRounds {
     return outcome.json().put("node", node.id());
   }
 
-  private static List<Way> waysInTurn(Drills own, Random random) {
+  private static List<Way> waysInTurn(Random random) {
     var all = new ArrayList<Way>();
-    for (DamageKind kind : own.files) {
-      for (How how : own.ways) {
+    for (DamageKind kind : DamageKind.values()) {
+      for (How how : How.values()) {
         all.add(new Way(kind, how));
       }
     }

@@ -1,9 +1,7 @@
 package io.keelmq.chaos.drills;
 
-import static io.keelmq.chaos.run.ChaosOptions.require;
+import static io.keelmq.bench.load.Arguments.require;
 
-import io.keelmq.chaos.faults.DamageKind;
-import io.keelmq.chaos.faults.DamageKind.How;
 import io.keelmq.chaos.faults.Fault;
 import io.keelmq.chaos.power.PowerPlan;
 import io.keelmq.chaos.report.Part;
@@ -50,20 +48,6 @@ public final class Drills {
   PowerPlan.Kind replicas = PowerPlan.Kind.ALL;
 
   @Option(
-      names = "--moment",
-      split = ",",
-      paramLabel = "MOMENT",
-      description =
-          "power-loss: when the power is lost: ${COMPLETION-CANDIDATES} (default: mixed).")
-  List<PowerPlan.Moment> moments = List.of(PowerPlan.Moment.MIXED);
-
-  @Option(
-      names = "--torn",
-      description =
-          "power-loss: always add partly written sectors (default: in about every second round, if there are several moments).")
-  boolean torn;
-
-  @Option(
       names = "--canary",
       description = "power-loss: use log.sync=os. The drill passes only if it detects a loss.")
   boolean canary;
@@ -74,20 +58,6 @@ public final class Drills {
       description =
           "power-loss: the folder for clusters and disks. The remains of a killed run in it are deleted.")
   Path disks = Path.of(System.getProperty("java.io.tmpdir"), "keelmq-power-loss");
-
-  @Option(
-      names = "--files",
-      split = ",",
-      paramLabel = "KIND",
-      description = "damage: only these files: ${COMPLETION-CANDIDATES}.")
-  List<DamageKind> files = List.of(DamageKind.values());
-
-  @Option(
-      names = "--ways",
-      split = ",",
-      paramLabel = "WAY",
-      description = "damage: only these kinds of damage: ${COMPLETION-CANDIDATES}.")
-  List<How> ways = List.of(How.values());
 
   @Option(
       names = "--failpoints",

@@ -49,7 +49,8 @@ final class PowerLoss {
   private static Part run(Drill drill, Path base) {
     boolean canary = drill.own.canary;
     // A canary neither rolls its log nor takes snapshots.
-    List<PowerPlan.Moment> moments = canary ? List.of(PowerPlan.Moment.ANY) : drill.own.moments;
+    List<PowerPlan.Moment> moments =
+        List.of(canary ? PowerPlan.Moment.ANY : PowerPlan.Moment.MIXED);
     int rounds = drill.options.rounds(ROUNDS);
     IntPredicate continues = drill.options.continues(ROUNDS);
     Seed chosen = drill.options.seed();
@@ -62,7 +63,7 @@ final class PowerLoss {
               Math.min(perCluster, rounds - done),
               drill.own.replicas,
               moments,
-              drill.own.torn,
+              /* torn= */ false,
               canary);
       Path folder = base.resolve("run-" + chosen.value() + "-" + (done / perCluster + 1));
       if (Files.exists(folder)) {

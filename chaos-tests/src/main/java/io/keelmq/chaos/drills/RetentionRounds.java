@@ -1,5 +1,6 @@
 package io.keelmq.chaos.drills;
 
+import io.keelmq.bench.load.Arguments;
 import io.keelmq.chaos.report.Part;
 import io.keelmq.chaos.retention.RetentionRun;
 import io.keelmq.chaos.run.ChaosOptions;
@@ -28,7 +29,7 @@ final class RetentionRounds {
 
   static void check(ChaosOptions options, Drills own) {
     long least = (long) LEAST_RETENTIONS * own.retentionSeconds;
-    ChaosOptions.require(
+    Arguments.require(
         length(options).toSeconds() >= least,
         "--minutes: retention needs at least %d s, %d times --retention, so that messages expire"
             .formatted(least, LEAST_RETENTIONS));

@@ -118,13 +118,12 @@ final class GoldenContent {
 
   void write() {
     if (!Waiting.until(
-        GoldenCheck.RISES_WITHIN,
-        () -> replica.replica().state().features().level() == LevelRange.NEWEST)) {
+        GoldenCheck.RISES_WITHIN, () -> state().features().level() == LevelRange.NEWEST)) {
       throw new IllegalStateException("the feature level did not rise");
     }
-    create(newTopic("golden-by-size", TopicType.NORMAL, 1).setRetentionBytes(1 << 20));
+    putTopic(newTopic("golden-by-size", TopicType.NORMAL, 1).setRetentionBytes(1 << 20));
     for (TopicType type : EnumSet.range(TopicType.NORMAL, TopicType.MIXED)) {
-      create(
+      putTopic(
           newTopic(topic(type), type, 2)
               .setRetentionMillis(type == TopicType.NORMAL ? 0 : 86_400_000));
     }
@@ -138,7 +137,7 @@ final class GoldenContent {
     offsets();
     filters();
     catalogue();
-    create(newTopic("gone", TopicType.NORMAL, 1));
+    putTopic(newTopic("gone", TopicType.NORMAL, 1));
     replica.apply(
         Optional.of(new CommandOrigin(77, 1)),
         Reply.Done.class,
@@ -190,15 +189,7 @@ final class GoldenContent {
   private Reply.Stored send(TopicType type, int queue, Placing placing) {
     ByteBuffer record = record();
 
-    var run =
-        placing
-            .newRun()
-            .setTopic(topic(type))
-            .setQueue(queue)
-            .setCount(1)
-            .setRecordBytes(record.remaining())
-            .build();
-    return replica.apply(Reply.Stored.class, Commands.of(nextBatch().addRuns(run)), record);
+    return store(nextBatch().addRuns(run(placing, topic(type), record).setQueue(queue)), record);
   }
 
   /** Sends batches of several messages, whose duplicates are detected by message ID. */
@@ -209,18 +200,12 @@ final class GoldenContent {
       for (ByteBuffer record : records) {
         var ids = List.of("id-" + sequence + "-" + i + "-" + runs.size());
         runs.add(
-            RunHeader.newBuilder()
-                .setTopic(topic(type))
+            run(Placing.AT_ONCE, topic(type), record)
                 .setQueue(queue)
-                .setCount(1)
-                .setRecordBytes(record.remaining())
                 .addAllMessageIds(ids)
                 .build());
       }
-      replica.apply(
-          Reply.Stored.class,
-          Commands.of(SendMessages.newBuilder().setClientId("golden-client").addAllRuns(runs)),
-          records);
+      store(batchOf("golden-client").addAllRuns(runs), records);
     }
   }
 
@@ -247,7 +232,7 @@ final class GoldenContent {
    * Stores pending delayed and half messages, and half messages that were committed or rolled back.
    */
   private void hold() {
-    long due = replica.replica().state().applied().timeMillis() + THIRTY_DAYS_MILLIS;
+    long due = state().applied().timeMillis() + THIRTY_DAYS_MILLIS;
     for (int i = 0; i < 3; i++) {
       send(TopicType.DELAY, i % 2, Placing.at(due + i));
     }
@@ -264,13 +249,7 @@ final class GoldenContent {
       halves.add(held(send(TopicType.TRANSACTION, i % 2, Placing.onCommit(HALF_DAY_MILLIS))));
     }
     String topic = topic(TopicType.TRANSACTION);
-    replica.apply(
-        Reply.Stored.class,
-        Commands.of(
-            EndTransaction.newBuilder()
-                .setTopic(topic)
-                .setHeld(halves.get(0).toProto())
-                .setCommit(true)));
+    commit(topic, halves.get(0));
     apply(EndTransaction.newBuilder().setTopic(topic).setHeld(halves.get(1).toProto()));
   }
 
@@ -285,30 +264,17 @@ final class GoldenContent {
     apply(subscription("golden-leases", topic));
     List<LeaseId> leases = new ArrayList<>();
     for (int from = 0; from < 50; from += 10) {
-      var grant =
-          GrantLeases.Grant.newBuilder()
-              .setFromOffset(from)
-              .setToOffset(from + 10)
-              .addCandidates(Commands.candidates(0, OffsetSet.range(from, 9)))
-              .build();
+      var grant = fromCursor(from, from + 10, 0, OffsetSet.range(from, 9));
       leases.add(lease("golden-leases", topic, grant));
     }
-    var settlements =
-        List.of(
-            Commands.settlement(SettleLeases.Kind.ACK, leases.get(0), OffsetSet.range(0, 4), 0)
-                .build(),
-            Commands.settlement(SettleLeases.Kind.ACK, leases.get(1), OffsetSet.EMPTY, 0).build(),
-            Commands.settlement(SettleLeases.Kind.NACK, leases.get(2), OffsetSet.EMPTY, 0).build(),
-            Commands.settlement(
-                    SettleLeases.Kind.DEAD_LETTER, leases.get(3), OffsetSet.range(30, 3), 0)
-                .build());
-    replica.apply(
-        Reply.Settled.class,
-        Commands.of(
-            SettleLeases.newBuilder()
-                .setConsumerGroup("golden-leases")
-                .setTopic(topic)
-                .addAllSettlements(settlements)));
+    settle(
+        "golden-leases",
+        topic,
+        Commands.settlement(SettleLeases.Kind.ACK, leases.get(0), OffsetSet.range(0, 4), 0),
+        Commands.settlement(SettleLeases.Kind.ACK, leases.get(1), OffsetSet.EMPTY, 0),
+        Commands.settlement(SettleLeases.Kind.NACK, leases.get(2), OffsetSet.EMPTY, 0),
+        Commands.settlement(
+            SettleLeases.Kind.DEAD_LETTER, leases.get(3), OffsetSet.range(30, 3), 0));
 
     String fifo = topic(TopicType.FIFO);
     apply(new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 3, false).toProto("golden-fifo"));
@@ -316,31 +282,19 @@ final class GoldenContent {
     lease(
         "golden-fifo",
         fifo,
-        GrantLeases.Grant.newBuilder()
-            .setToOffset(4)
-            .addAllCandidates(
-                List.of(
-                    Commands.candidates(11, OffsetSet.range(0, 2)),
-                    Commands.candidates(12, OffsetSet.range(2, 2))))
-            .build());
+        fromCursor(0, 4, 11, OffsetSet.range(0, 2))
+            .addCandidates(Commands.candidates(12, OffsetSet.range(2, 2))));
     // This message's group has a leased message, so it is blocked.
     replica.apply(
         Reply.Leased.class,
-        grant(
-            "golden-fifo",
-            fifo,
-            GrantLeases.Grant.newBuilder()
-                .setFromOffset(4)
-                .setToOffset(6)
-                .addCandidates(Commands.candidates(11, OffsetSet.range(4, 2)))
-                .build()));
+        grant("golden-fifo", fifo, fromCursor(4, 6, 11, OffsetSet.range(4, 2))));
   }
 
-  private LeaseId lease(String group, String topic, GrantLeases.Grant grant) {
+  private LeaseId lease(String group, String topic, GrantLeases.Grant.Builder grant) {
     return replica.apply(Reply.Leased.class, grant(group, topic, grant)).leases().get(0).id();
   }
 
-  private static LogCommand grant(String group, String topic, GrantLeases.Grant grant) {
+  private static LogCommand grant(String group, String topic, GrantLeases.Grant.Builder grant) {
     return Commands.of(
         GrantLeases.newBuilder()
             .setConsumerGroup(group)
@@ -371,7 +325,7 @@ final class GoldenContent {
     List<Integer> homes = List.of(0, 0, 1, 2, 0);
     place(groups, homes.subList(0, 4), List.of(0, 1, 2, 3));
     place(groups, homes, List.of(0, 1, 2, Spread.MOVING));
-    long now = replica.replica().state().applied().timeMillis();
+    long now = state().applied().timeMillis();
     var id =
         StoredMessageId.newBuilder()
             .setClientId("golden-client")
@@ -393,13 +347,12 @@ final class GoldenContent {
    * inherited and waits for a message group, and the start of the other is undecided.
    */
   private void inherit() {
-    StateView state = replica.replica().state();
-    Topic topic = state.topic(topic(TopicType.MIXED)).orElseThrow();
+    Topic topic = stored(TopicType.MIXED);
     var settings = new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 3, true);
     apply(settings.toProto("golden-latest"));
     apply(subscription("golden-latest", topic.name()));
     apply(settings.toProto("golden-inherited"));
-    long now = state.applied().timeMillis();
+    long now = state().applied().timeMillis();
     apply(
         InheritSubscription.newBuilder()
             .setTopicId(topic.id())
@@ -412,7 +365,7 @@ final class GoldenContent {
             .setTopicId(topic.id())
             .setConsumerGroup("golden-offsets")
             .setKindValue(ConsumptionKind.OFFSET.code()));
-    long group = state.consumerGroup("golden-inherited").orElseThrow().id();
+    long group = state().consumerGroup("golden-inherited").orElseThrow().id();
 
     apply(
         AwaitMessageGroups.newBuilder()
@@ -426,13 +379,12 @@ final class GoldenContent {
 
   /** Leaves a subscription in each stage: tentative, decided, announced, ended, and begun again. */
   private void starts() {
-    StateView state = replica.replica().state();
-    Topic topic = state.topic(topic(TopicType.NORMAL)).orElseThrow();
-    long earlier = state.runs(topic.id(), 0, 100, 1).get(0).timeMillis();
+    Topic topic = stored(TopicType.NORMAL);
+    long earlier = state().runs(topic.id(), 0, 100, 1).get(0).timeMillis();
     startAtLatest("golden-tentative", topic, 0);
     startAtLatest("golden-decided", topic, 0, earlier);
     startAtLatest("golden-announced", topic, 0, earlier);
-    long announced = state.consumerGroup("golden-announced").orElseThrow().id();
+    long announced = state().consumerGroup("golden-announced").orElseThrow().id();
     apply(SubscriptionAnnounced.newBuilder().setTopicId(topic.id()).setConsumerGroupId(announced));
     for (String name : List.of("golden-ended", "golden-again")) {
       startAtLatest(name, topic, earlier);
@@ -456,8 +408,8 @@ final class GoldenContent {
   private void namesAndDeadLetterSettings() {
     String wide = "golden|" + "w".repeat(248);
     apply(ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto(wide));
-    create(newTopic("golden|wide", TopicType.NORMAL, 1));
-    create(newTopic("golden-chosen", TopicType.MIXED, 2).setBrokerChoosesQueue(true));
+    putTopic(newTopic("golden|wide", TopicType.NORMAL, 1));
+    putTopic(newTopic("golden-chosen", TopicType.MIXED, 2).setBrokerChoosesQueue(true));
     apply(new DeadLetterSettings("%DLQ%golden-leases", THIRTY_DAYS_MILLIS, 1).toProto());
     apply(new DeadLetterSettings("%DLQ%" + wide, 0, 2).toProto());
   }
@@ -469,23 +421,8 @@ final class GoldenContent {
     String topic = topic(TopicType.PRIORITY);
     String group = "golden-remoting";
     var records = new ByteBuffer[] {record(), record(), record()};
-    int bytes = Stream.of(records).mapToInt(ByteBuffer::remaining).sum();
-    var batch =
-        RunHeader.newBuilder()
-            .setTopic(topic)
-            .setQueue(1)
-            .setCount(records.length)
-            .setRecordBytes(bytes)
-            .addMessageIds("golden-batch")
-            .build();
-    long first =
-        replica
-            .apply(
-                Reply.Stored.class,
-                Commands.of(SendMessages.newBuilder().setClientId("golden-client").addRuns(batch)),
-                records)
-            .firstOffsets()
-            .get(0);
+    var batch = run(Placing.AT_ONCE, topic, records).setQueue(1).addMessageIds("golden-batch");
+    long first = store(batchOf("golden-client").addRuns(batch), records).firstOffsets().get(0);
     var locks =
         LockChange.newBuilder()
             .setConsumerGroup(group)
@@ -540,41 +477,18 @@ final class GoldenContent {
   private void housekeeping() {
     String topic = "golden-purged";
     String group = "golden-paused";
-    create(newTopic(topic, TopicType.NORMAL, 1));
+    putTopic(newTopic(topic, TopicType.NORMAL, 1));
     var records = new ByteBuffer[] {record(), record(), record(), record()};
-    var run =
-        RunHeader.newBuilder()
-            .setTopic(topic)
-            .setCount(records.length)
-            .setRecordBytes(Stream.of(records).mapToInt(ByteBuffer::remaining).sum())
-            .build();
-    replica.apply(Reply.Stored.class, Commands.of(nextBatch().addRuns(run)), records);
-    long id = replica.replica().state().topic(topic).orElseThrow().id();
+    store(nextBatch().addRuns(run(Placing.AT_ONCE, topic, records)), records);
+    long id = state().topic(topic).orElseThrow().id();
     apply(
         TrimQueues.newBuilder()
             .addTrims(Trim.newBuilder().setTopicId(id).setToOffset(1).setPurge(true)));
     apply(ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto(group));
     apply(subscription(group, topic));
-    LeaseId lease =
-        lease(
-            group,
-            topic,
-            GrantLeases.Grant.newBuilder()
-                .setFromOffset(1)
-                .setToOffset(4)
-                .addCandidates(Commands.candidates(0, OffsetSet.range(1, 3)))
-                .build());
-    var failure =
-        Commands.settlement(SettleLeases.Kind.DEAD_LETTER, lease, OffsetSet.EMPTY, 0)
-            .setError("golden error")
-            .build();
-    replica.apply(
-        Reply.Settled.class,
-        Commands.of(
-            SettleLeases.newBuilder()
-                .setConsumerGroup(group)
-                .setTopic(topic)
-                .addSettlements(failure)));
+    LeaseId lease = lease(group, topic, fromCursor(1, 4, 0, OffsetSet.range(1, 3)));
+    var failure = Commands.settlement(SettleLeases.Kind.DEAD_LETTER, lease, OffsetSet.EMPTY, 0);
+    settle(group, topic, failure.setError("golden error"));
     for (int letter = 1; letter <= 2; letter++) {
       apply(
           FinishDeadLetters.newBuilder()
@@ -587,9 +501,8 @@ final class GoldenContent {
 
   /** Removes g3, whose queue is consumed. */
   private void removeGroup() {
-    StateView state = replica.replica().state();
-    long topic = state.topic(topic(TopicType.MIXED)).orElseThrow().id();
-    long group = state.consumerGroup("golden-fifo").orElseThrow().id();
+    long topic = stored(TopicType.MIXED).id();
+    long group = state().consumerGroup("golden-fifo").orElseThrow().id();
     apply(
         EarlierQueuesConsumed.newBuilder()
             .setTopicId(topic)
@@ -598,12 +511,12 @@ final class GoldenContent {
     apply(
         RemoveBrokerGroup.newBuilder()
             .setBrokerGroup("g3")
-            .setCheckedVersion(state.catalogueVersion()));
+            .setCheckedVersion(state().catalogueVersion()));
     place(List.of("g0", "g1"), List.of(0, 0, 1, -1, 0), List.of(0, 1, 2, NEW_QUEUE));
     apply(
         RemoveBrokerGroup.newBuilder()
             .setBrokerGroup("g3")
-            .setCheckedVersion(state.catalogueVersion()));
+            .setCheckedVersion(state().catalogueVersion()));
   }
 
   private void place(List<String> groups, List<Integer> homes, List<Integer> heads) {
@@ -614,7 +527,7 @@ final class GoldenContent {
   }
 
   private void startedOffsets() {
-    Topic topic = replica.replica().state().topic(topic(TopicType.NORMAL)).orElseThrow();
+    Topic topic = stored(TopicType.NORMAL);
     apply(ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto("golden-popping"));
     apply(
         StartSubscription.newBuilder()
@@ -630,7 +543,7 @@ final class GoldenContent {
             .setTopic(topic.name())
             .setOffset(1));
     apply(ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto("golden-imported"));
-    long end = replica.replica().state().bounds(topic.id(), 0).endOffset();
+    long end = state().bounds(topic.id(), 0).endOffset();
     apply(
         ImportOffsets.newBuilder()
             .setConsumerGroup("golden-imported")
@@ -653,38 +566,27 @@ final class GoldenContent {
     TopicType type = TopicType.TRANSACTION;
     HeldId forwarded = send(type, 0, Placing.onCommit(0)).held().get(0).orElseThrow();
     HeldId waiting = send(type, 0, Placing.onCommit(0)).held().get(0).orElseThrow();
-    long topicId = replica.replica().state().topic(topic(type)).orElseThrow().id();
-    long end = replica.replica().state().bounds(topicId, 0).endOffset();
+    long topicId = stored(type).id();
+    long end = state().bounds(topicId, 0).endOffset();
     var moves = new Spread.Moves(List.of(-1, -1, 0), List.of(), -1, true, List.of(-1L, -1L, end));
     place(type, new Spread(0, List.of("g0"), List.of(0, 0, 0), List.of(2, 1), 0, moves));
-    for (HeldId id : List.of(forwarded, waiting)) {
-      replica.apply(
-          Reply.Stored.class,
-          Commands.of(
-              EndTransaction.newBuilder()
-                  .setTopic(topic(type))
-                  .setHeld(id.toProto())
-                  .setCommit(true)));
-    }
+    commit(topic(type), forwarded);
+    commit(topic(type), waiting);
     apply(HeldForwarded.newBuilder().setTopicId(topicId).addHeld(forwarded.toProto()));
   }
 
   /** A topic with the setting, a growth, a send that is bound, and runs of two clients. */
   private void deduplicatedTopic() {
     String name = "golden-once";
-    create(newTopic(name, TopicType.NORMAL, 1).setDeduplicationValue(Deduplication.ON.code()));
+    putTopic(newTopic(name, TopicType.NORMAL, 1).setDeduplicationValue(Deduplication.ON.code()));
     Topic grown =
-        replica
-            .apply(
-                Reply.TopicSettings.class,
-                Commands.of(
-                    Spread.ofWhole("g0", 2)
-                        .newPlacement()
-                        .setTopic(name)
-                        .setTypeValue(TopicType.NORMAL.code())
-                        .setReplaces(Commands.WHOLE)
-                        .setDeduplicationValue(Deduplication.ON.code())))
-            .topic();
+        putTopic(
+            Spread.ofWhole("g0", 2)
+                .newPlacement()
+                .setTopic(name)
+                .setTypeValue(TopicType.NORMAL.code())
+                .setReplaces(Commands.WHOLE)
+                .setDeduplicationValue(Deduplication.ON.code()));
     replica.apply(
         Reply.Stored.class,
         Commands.of(
@@ -695,58 +597,32 @@ final class GoldenContent {
                 .setMessageId("m")
                 .setPosition(1)));
     ByteBuffer record = record();
-    var run =
-        RunHeader.newBuilder()
-            .setTopic(name)
-            .setQueue(1)
-            .setCount(1)
-            .setRecordBytes(record.remaining())
-            .addMessageIds("m")
-            .build();
-    var ids =
-        SendMessages.newBuilder()
-            .setClientId("a")
-            .addLaterClientIds("b")
-            .setTopicVersion(grown.version());
-    replica.apply(
-        Reply.Stored.class,
-        Commands.of(ids.addAllRuns(List.of(run, run))),
-        record,
-        record.duplicate());
+    var run = run(Placing.AT_ONCE, name, record).setQueue(1).addMessageIds("m");
+    var batch = batchOf("a").addLaterClientIds("b").setTopicVersion(grown.version());
+    store(batch.addRuns(run).addRuns(run), record, record.duplicate());
   }
 
   /** A normal topic takes a half message that has a schedule, and then becomes mixed. */
   private void changedType() {
     String name = "golden-changed";
-    create(newTopic(name, TopicType.NORMAL, 1));
+    putTopic(newTopic(name, TopicType.NORMAL, 1));
     ByteBuffer record = record();
     var placing = new Placing(0, true, 86_400_000, new CheckSchedule(60_000, 300), true);
-    var run =
-        placing
-            .newRun()
-            .setTopic(name)
-            .setCount(1)
-            .setRecordBytes(record.remaining())
-            .addMessageIds("scheduled")
-            .build();
-    replica.apply(
-        Reply.Stored.class,
-        Commands.of(SendMessages.newBuilder().setClientId("golden-client").addRuns(run)),
+    store(
+        batchOf("golden-client").addRuns(run(placing, name, record).addMessageIds("scheduled")),
         record);
-    replica.apply(
-        Reply.TopicSettings.class,
-        Commands.of(
-            PutTopic.newBuilder()
-                .setAlter(true)
-                .setRetentionMillis(Commands.SAME_RETENTION)
-                .setTopic(name)
-                .setTypeValue(TopicType.MIXED.code())));
+    putTopic(
+        PutTopic.newBuilder()
+            .setAlter(true)
+            .setRetentionMillis(Commands.SAME_RETENTION)
+            .setTopic(name)
+            .setTypeValue(TopicType.MIXED.code()));
   }
 
   /** A name with a subscriber and a suspended lease. */
   private void liteTopic() {
     String name = topic(TopicType.LITE);
-    create(newTopic(name, TopicType.LITE, 1).setLiteExpiryMillis(Limits.MAX_LITE_EXPIRY_MILLIS));
+    putTopic(newTopic(name, TopicType.LITE, 1).setLiteExpiryMillis(Limits.MAX_LITE_EXPIRY_MILLIS));
     apply(
         ConsumerGroupSettings.of(ConsumptionKind.LEASE)
             .boundTo(LiteBinding.to(name))
@@ -759,18 +635,8 @@ final class GoldenContent {
             .addAdded("a")
             .setStart(LiteStart.newBuilder().setKind(LiteStart.Kind.FIRST)));
     ByteBuffer record = record();
-    RunHeader run =
-        RunHeader.newBuilder()
-            .setTopic(name)
-            .setCount(1)
-            .setRecordBytes(record.remaining())
-            .addMessageIds("m")
-            .addLiteNames("a")
-            .build();
-    replica.apply(
-        Reply.Stored.class,
-        Commands.of(SendMessages.newBuilder().setClientId("a").addRuns(run)),
-        record);
+    var run = run(Placing.AT_ONCE, name, record).addMessageIds("m").addLiteNames("a");
+    store(batchOf("a").addRuns(run), record);
     var grant =
         GrantLeases.Grant.newBuilder()
             .setFromNames(true)
@@ -786,26 +652,18 @@ final class GoldenContent {
                     .setClientId("c")
                     .setInvisibleMillis(Limits.MAX_INVISIBLE_MILLIS)
                     .addGrants(grant)));
-    var suspend =
+    LeaseId lease = leased.leases().get(0).id();
+    settle(
+        name,
+        name,
         Commands.settlement(
-                SettleLeases.Kind.SUSPEND,
-                leased.leases().get(0).id(),
-                OffsetSet.EMPTY,
-                Limits.MAX_INVISIBLE_MILLIS)
-            .build();
-    replica.apply(
-        Reply.Settled.class,
-        Commands.of(
-            SettleLeases.newBuilder()
-                .setConsumerGroup(name)
-                .setTopic(name)
-                .addSettlements(suspend)));
+            SettleLeases.Kind.SUSPEND, lease, OffsetSet.EMPTY, Limits.MAX_INVISIBLE_MILLIS));
   }
 
   /** Stores a body of each method in a queue, and as a half message. */
   private void compressedBodies() {
     String name = "golden-compressed";
-    create(newTopic(name, TopicType.MIXED, 1));
+    putTopic(newTopic(name, TopicType.MIXED, 1));
     byte[] plain =
         Message.newBuilder()
             .setMessageId("compressed")
@@ -825,35 +683,26 @@ final class GoldenContent {
               .setData(ByteString.fromHex(bodies.get(method)));
       byte[] stored = CompressedRecords.smallest(plain, body.build());
       for (Placing placing : List.of(Placing.AT_ONCE, Placing.onCommit(86_400_000))) {
-        var run =
-            placing
-                .newRun()
-                .setTopic(name)
-                .setCount(1)
-                .setRecordBytes(1 + stored.length)
-                .setSavedBytes(plain.length - stored.length);
-        replica.apply(
-            Reply.Stored.class,
-            Commands.of(nextBatch().addRuns(run)),
-            ByteBuffer.allocate(run.getRecordBytes()).put((byte) stored.length).put(stored).flip());
+        var record =
+            ByteBuffer.allocate(1 + stored.length).put((byte) stored.length).put(stored).flip();
+        var run = run(placing, name, record).setSavedBytes(plain.length - stored.length);
+        store(nextBatch().addRuns(run), record);
       }
     }
   }
 
   /** Changes how the topic of a type is spread. */
   void place(TopicType type, Spread spread) {
-    Topic topic = replica.replica().state().topic(topic(type)).orElseThrow();
+    Topic topic = stored(type);
     long version = topic.spread().map(Spread::version).orElse(Commands.WHOLE);
-    replica.apply(
-        Reply.TopicSettings.class,
-        Commands.of(
-            spread
-                .newPlacement()
-                .setTopic(topic.name())
-                .setTypeValue(type.code())
-                .setRetentionMillis(topic.retentionMillis())
-                .setRetentionBytes(topic.retentionBytes())
-                .setReplaces(version)));
+    putTopic(
+        spread
+            .newPlacement()
+            .setTopic(topic.name())
+            .setTypeValue(type.code())
+            .setRetentionMillis(topic.retentionMillis())
+            .setRetentionBytes(topic.retentionBytes())
+            .setReplaces(version));
   }
 
   private SendMessages.Builder nextBatch() {
@@ -873,8 +722,48 @@ final class GoldenContent {
     return SubscribeGroup.newBuilder().setConsumerGroup(group).setTopic(topic);
   }
 
-  private void create(PutTopic.Builder topic) {
-    replica.apply(Reply.TopicSettings.class, Commands.of(topic));
+  private Topic putTopic(com.google.protobuf.Message.Builder command) {
+    return replica.apply(Reply.TopicSettings.class, Commands.of(command)).topic();
+  }
+
+  private static SendMessages.Builder batchOf(String client) {
+    return SendMessages.newBuilder().setClientId(client);
+  }
+
+  private static RunHeader.Builder run(Placing placing, String topic, ByteBuffer... records) {
+    int bytes = Stream.of(records).mapToInt(ByteBuffer::remaining).sum();
+    return placing.newRun().setTopic(topic).setCount(records.length).setRecordBytes(bytes);
+  }
+
+  private Reply.Stored store(SendMessages.Builder batch, ByteBuffer... records) {
+    return replica.apply(Reply.Stored.class, Commands.of(batch), records);
+  }
+
+  private void commit(String topic, HeldId half) {
+    var end = EndTransaction.newBuilder().setTopic(topic).setHeld(half.toProto());
+    replica.apply(Reply.Stored.class, Commands.of(end.setCommit(true)));
+  }
+
+  private static GrantLeases.Grant.Builder fromCursor(
+      long from, long to, long messageGroup, OffsetSet offsets) {
+    return GrantLeases.Grant.newBuilder()
+        .setFromOffset(from)
+        .setToOffset(to)
+        .addCandidates(Commands.candidates(messageGroup, offsets));
+  }
+
+  private void settle(String group, String topic, SettleLeases.Settlement.Builder... settlements) {
+    var settle = SettleLeases.newBuilder().setConsumerGroup(group).setTopic(topic);
+    Stream.of(settlements).forEach(settle::addSettlements);
+    replica.apply(Reply.Settled.class, Commands.of(settle));
+  }
+
+  private Topic stored(TopicType type) {
+    return state().topic(topic(type)).orElseThrow();
+  }
+
+  private StateView state() {
+    return replica.replica().state();
   }
 
   private void apply(com.google.protobuf.Message.Builder command) {

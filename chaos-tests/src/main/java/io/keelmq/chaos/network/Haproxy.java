@@ -6,10 +6,9 @@ import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
+import io.keelmq.local.PortPlan;
 import io.keelmq.local.SystemCommand;
 import io.keelmq.local.Waiting;
-import java.io.IOException;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,7 +71,8 @@ public final class Haproxy implements AutoCloseable {
     name(cluster.nameServers(), "NAME_SERVER_", builder.environment());
     var started = ChildProcess.start(builder, log);
     process = Optional.of(started);
-    if (!Waiting.until(START_WITHIN, () -> !started.isAlive() || accepts()) || !started.isAlive()) {
+    if (!Waiting.until(START_WITHIN, () -> !started.isAlive() || PortPlan.accepts(forNameServers))
+        || !started.isAlive()) {
       throw new ClusterFailure("HAProxy has not started: " + started.log());
     }
   }
@@ -81,14 +81,6 @@ public final class Haproxy implements AutoCloseable {
     for (int i = 1; i <= nodes.size(); i++) {
       variables.put(prefix + i, nodes.get(i - 1).client().toString());
       variables.put(prefix + i + "_OPS", Integer.toString(nodes.get(i - 1).opsPort()));
-    }
-  }
-
-  private boolean accepts() {
-    try (var socket = new Socket(forNameServers.host(), forNameServers.port())) {
-      return socket.isConnected();
-    } catch (IOException e) {
-      return false;
     }
   }
 

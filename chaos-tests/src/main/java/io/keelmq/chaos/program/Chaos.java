@@ -1,5 +1,6 @@
 package io.keelmq.chaos.program;
 
+import io.keelmq.bench.load.Arguments;
 import io.keelmq.chaos.drills.Drills;
 import io.keelmq.chaos.faults.Fault;
 import io.keelmq.chaos.faults.Fault.Needs;
@@ -86,12 +87,12 @@ public final class Chaos implements Callable<Integer> {
     options.check();
     drills.check(options);
     Path folder = report.toAbsolutePath().getParent();
-    ChaosOptions.require(
+    Arguments.require(
         folder != null && Files.isDirectory(folder) && Files.isWritable(folder),
         "--report: cannot write to the folder " + folder);
     for (String ending : List.of(".html", ".json")) {
       Path file = Path.of(report + ending);
-      ChaosOptions.require(
+      Arguments.require(
           !Files.exists(file) || Files.isWritable(file), "--report: cannot write to " + file);
     }
     List<Fault> faults = possibleFaults();
@@ -104,8 +105,7 @@ public final class Chaos implements Callable<Integer> {
     }
     if (!Sandbox.isInside()
         && !shared.isEmpty()
-        && (options.hostNames()
-            || options.hasHaproxy()
+        && (options.hasHaproxy()
             || shared.stream().anyMatch(fault -> fault.needs() == Needs.NETWORK))
         && Sandbox.obstacle().isEmpty()) {
       return Sandbox.run(Chaos.class, arguments);
@@ -160,15 +160,12 @@ public final class Chaos implements Callable<Integer> {
     var possible = new ArrayList<>(options.faults());
     for (Needs needs : Needs.values()) {
       List<Fault> needing = possible.stream().filter(fault -> fault.needs() == needs).toList();
-      if (!needing.isEmpty() || (needs == Needs.NETWORK && options.hostNames())) {
+      if (!needing.isEmpty()) {
         obstacle(needs)
             .ifPresent(
                 error -> {
                   possible.removeAll(needing);
-                  String names =
-                      needing.isEmpty()
-                          ? "--host-names"
-                          : String.join(", ", needing.stream().map(Fault::label).toList());
+                  String names = String.join(", ", needing.stream().map(Fault::label).toList());
                   skipped.add("%s. Needed: %s (%s)".formatted(names, needs.text(), error));
                 });
       }

@@ -6,20 +6,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
  * Prints the merged histories of a failed run, one event per line, with the seconds since the first
- * event: {@code scripts/chaos history --match offset=257, FOLDER/logs/history*.bin}.
+ * event: {@code scripts/chaos history FOLDER/logs/history*.bin}.
  */
 @Command(name = "history", description = "Histories of a chaos run as text.")
 public final class HistoryText implements Callable<Integer> {
-
-  @Option(names = "--match", description = "Only events whose text matches this pattern.")
-  Pattern match = Pattern.compile("");
 
   @Parameters(arity = "1..*", paramLabel = "FILE", description = "Histories of one run.")
   List<Path> files;
@@ -31,11 +26,8 @@ public final class HistoryText implements Callable<Integer> {
         files,
         event -> {
           firstNanos.compareAndSet(Long.MIN_VALUE, event.nanos());
-          String text = event.toString();
-          if (match.matcher(text).find()) {
-            System.out.printf(
-                Locale.ROOT, "%10.3f %s%n", (event.nanos() - firstNanos.get()) / 1e9, text);
-          }
+          System.out.printf(
+              Locale.ROOT, "%10.3f %s%n", (event.nanos() - firstNanos.get()) / 1e9, event);
         });
     return 0;
   }

@@ -1,5 +1,7 @@
 package io.keelmq.chaos.run;
 
+import static io.keelmq.bench.load.Arguments.require;
+
 import io.keelmq.chaos.faults.Fault;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Seed;
@@ -91,11 +93,6 @@ public final class ChaosOptions {
   private int slowdown = 2;
 
   @Option(
-      names = "--host-names",
-      description = "Brokers advertise host names. Implied by rolling-update.")
-  private boolean hostNames;
-
-  @Option(
       names = "--stable-address",
       description =
           "Remoting clients reach the brokers through a load balancer, and must not pause for more than 5 s.")
@@ -153,7 +150,7 @@ public final class ChaosOptions {
                 && faults().stream()
                     .allMatch(
                         fault -> fault.isKill() || fault.isPlannedStop() || fault.isSilent())),
-        "--haproxy: expected only the faults kill, kill-follower, power, restart, rolling-restart, freeze and silent-*, and neither host names, --all-consumers nor --stable-address");
+        "--haproxy: expected only the faults kill, kill-follower, power, restart, rolling-restart, freeze and silent-*, and neither --all-consumers nor --stable-address");
     if (stableAddress) {
       require(
           clients.stream().anyMatch(REMOTING_CLIENTS::contains),
@@ -161,16 +158,7 @@ public final class ChaosOptions {
       require(
           !hostNames()
               && faults().stream().allMatch(fault -> fault.isKill() || fault.isPlannedStop()),
-          "--stable-address: expected only the faults kill, kill-follower, power, restart and rolling-restart, and no host names");
-    }
-  }
-
-  /**
-   * @throws ClusterFailure with the exit code for wrong usage
-   */
-  public static void require(boolean valid, String otherwise) {
-    if (!valid) {
-      throw new ClusterFailure(ClusterFailure.Kind.USAGE, otherwise);
+          "--stable-address: expected only the faults kill, kill-follower, power, restart and rolling-restart");
     }
   }
 
@@ -259,6 +247,6 @@ public final class ChaosOptions {
   }
 
   public boolean hostNames() {
-    return hostNames || faults().contains(Fault.ROLLING_UPDATE);
+    return faults().contains(Fault.ROLLING_UPDATE);
   }
 }

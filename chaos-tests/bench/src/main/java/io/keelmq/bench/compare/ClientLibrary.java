@@ -77,7 +77,7 @@ enum ClientLibrary {
     String gson = Distribution.jarOrFolder(Gson.class).toString();
     String classPath =
         String.join(File.pathSeparator, folder.toString(), gson, fetch(), KEELMQ.fetch());
-    var javac = new ArrayList<>(List.of(Jvms.program("javac")));
+    var javac = new ArrayList<>(List.of(Distribution.jdk("javac")));
     Distribution.QUICK_START.forEach(option -> javac.add("-J" + option));
     javac.addAll(
         List.of(

@@ -1,11 +1,13 @@
 package io.keelmq.bench.compare;
 
 import io.keelmq.bench.load.Testbed;
+import io.keelmq.common.HostPort;
 import io.keelmq.local.ClusterFailure;
+import io.keelmq.local.Distribution;
 import io.keelmq.local.Node;
+import io.keelmq.local.PortPlan;
 import io.keelmq.local.Waiting;
 import java.io.IOException;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,10 +35,6 @@ record Jvms(Path folder, String classPath, List<String> options) {
           "--add-opens=java.base/jdk.internal.ref=ALL-UNNAMED",
           "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED");
 
-  static String program(String name) {
-    return Path.of(System.getProperty("java.home"), "bin", name).toString();
-  }
-
   Path home(String id) throws IOException {
     return Files.createDirectories(folder.resolve(id));
   }
@@ -52,7 +50,7 @@ record Jvms(Path folder, String classPath, List<String> options) {
     var command =
         new ArrayList<>(
             List.of(
-                program("java"),
+                Distribution.jdk("java"),
                 "-Duser.home=" + home(id),
                 "-Drocketmq.home.dir=" + home(id),
                 "-cp",
@@ -70,21 +68,13 @@ record Jvms(Path folder, String classPath, List<String> options) {
   static void awaitPort(Process server, int port) {
     Waiting.require(
         Testbed.DEADLINE,
-        () -> !server.isAlive() || listens(port),
+        () -> !server.isAlive() || PortPlan.accepts(new HostPort(Node.HOST, port)),
         "no server listened on port " + port);
     if (!server.isAlive()) {
       throw new ClusterFailure(
           "a server ended with exit code "
               + server.exitValue()
               + ": see the logs beside the results");
-    }
-  }
-
-  private static boolean listens(int port) {
-    try (var socket = new Socket(Node.HOST, port)) {
-      return socket.isConnected();
-    } catch (IOException e) {
-      return false;
     }
   }
 }

@@ -2,7 +2,7 @@ package io.keelmq.bench.load;
 
 import io.keelmq.local.ClusterFailure;
 
-/** Checks the command line of a benchmark. Stateless. */
+/** Checks the command line of a benchmark or a chaos run. Stateless. */
 public final class Arguments {
 
   private Arguments() {}

@@ -10,6 +10,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.keelmq.local.Node;
+import io.keelmq.local.wire.RemotingFrames;
 import io.keelmq.remoting.Frame;
 import io.keelmq.remoting.FrameCodec;
 import io.keelmq.remoting.RequestCode;
@@ -92,18 +93,8 @@ final class RemotingConnection {
     if (connection == null || !connection.channel().isOpen()) {
       connect();
     }
-    var frame =
-        new Frame(
-            Frame.Encoding.JSON,
-            kind,
-            code.number(),
-            "JAVA",
-            FrameCodec.SERVER_VERSION,
-            ++lastNumber,
-            "",
-            fields,
-            body);
-    ByteBuf bytes = Unpooled.wrappedBuffer(FrameCodec.encode(frame).toByteArray());
+    ByteString frame = RemotingFrames.request(kind, code, ++lastNumber, fields, body);
+    ByteBuf bytes = Unpooled.wrappedBuffer(frame.toByteArray());
     Channel channel = connection.channel();
     var unused = connection.addListener(connected -> channel.writeAndFlush(bytes));
     return lastNumber;

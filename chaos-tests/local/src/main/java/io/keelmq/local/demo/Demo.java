@@ -15,10 +15,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 /** The program behind {@code scripts/demo}: demonstrates KeelMQ's guarantees on this machine. */
 @Command(
@@ -32,24 +30,11 @@ public final class Demo implements Callable<Integer> {
 
   private static final Duration GRACEFUL_STOP = Duration.ofSeconds(5);
 
-  @CommandLine.Spec CommandLine.Model.CommandSpec spec;
-
   @Option(
       names = "--lines",
       defaultValue = "200000",
       description = "Send at least this many lines (default: ${DEFAULT-VALUE}).")
   long lines;
-
-  @Option(
-      names = "--kill-at",
-      paramLabel = "SHARE",
-      description = "Kill the leader when this share of the lines is sent, 0 to 1 (default: 0.5).")
-  Double killAt;
-
-  @Option(
-      names = "--seed",
-      description = "Choose that share from this seed instead, between 0.1 and 0.9.")
-  Long seed;
 
   @Option(names = "--keep", description = "Leave the cluster running.")
   boolean keep;
@@ -66,7 +51,6 @@ public final class Demo implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    double share = killShare();
     Distribution distribution = Distribution.find();
     DemoText text = DemoText.ofThisJdk(lines);
     say("text: %s, %,d lines", text.source(), text.lines());
@@ -85,7 +69,6 @@ public final class Demo implements Callable<Integer> {
                   cluster,
                   new DemoConsumerGroup(cluster, distribution),
                   text,
-                  share,
                   line -> say("%s", line))
               .run(startSeconds);
       held = report.problems().isEmpty();
@@ -95,23 +78,6 @@ public final class Demo implements Callable<Integer> {
       guard.close();
     }
     return held ? 0 : 1;
-  }
-
-  private double killShare() {
-    if (killAt != null && seed != null) {
-      throw new ParameterException(spec.commandLine(), "--kill-at and --seed: use only one");
-    }
-    double share = 0.5;
-    if (killAt != null) {
-      share = killAt;
-    } else if (seed != null) {
-      share = 0.1 + 0.8 * new Seed(seed).random().nextDouble();
-    }
-    if (!(share >= 0 && share < 1)) {
-      throw new ParameterException(
-          spec.commandLine(), "--kill-at " + share + ": expected 0 to less than 1");
-    }
-    return share;
   }
 
   private void print(DemoReport report, boolean held) {

@@ -61,16 +61,11 @@ final class DemoRun {
   /**
    * @param group consumes the messages; started and closed here
    */
-  DemoRun(
-      LocalCluster cluster,
-      DemoConsumerGroup group,
-      DemoText text,
-      double killAt,
-      Consumer<String> progress) {
+  DemoRun(LocalCluster cluster, DemoConsumerGroup group, DemoText text, Consumer<String> progress) {
     this.group = group;
     this.cluster = cluster;
     this.text = text;
-    this.killAtLine = (long) (text.lines() * killAt);
+    this.killAtLine = text.lines() / 2;
     this.progress = progress;
     this.assembly = new DemoAssembly(text);
   }

@@ -34,7 +34,8 @@ record RemotingSession(Socket socket, String topic, String group) {
   private void call(RequestCode code, Map<String, String> more, String body) throws IOException {
     var fields = new HashMap<>(more);
     fields.putAll(Map.of("topic", topic, "queueId", "0", "consumerGroup", group));
-    RemotingFrames.request(code, code.number(), fields, ByteString.copyFromUtf8(body))
+    RemotingFrames.request(
+            Frame.Kind.REQUEST, code, code.number(), fields, ByteString.copyFromUtf8(body))
         .writeTo(socket.getOutputStream());
     Frame response;
     do {

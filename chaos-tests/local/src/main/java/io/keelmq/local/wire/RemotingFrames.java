@@ -20,11 +20,11 @@ public final class RemotingFrames {
   private RemotingFrames() {}
 
   public static ByteString request(
-      RequestCode code, int number, Map<String, String> fields, ByteString body) {
+      Frame.Kind kind, RequestCode code, int number, Map<String, String> fields, ByteString body) {
     return FrameCodec.encode(
         new Frame(
             Frame.Encoding.JSON,
-            Frame.Kind.REQUEST,
+            kind,
             code.number(),
             "JAVA",
             FrameCodec.SERVER_VERSION,
