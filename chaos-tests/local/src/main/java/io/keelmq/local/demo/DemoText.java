@@ -18,27 +18,13 @@ import java.util.List;
  * A text that exists on every machine with a JDK: the declarations of the JDK's own classes. Each
  * class is one file, with one line for each class, field and method. The same JDK gives the same
  * text. Immutable.
+ *
+ * @param source a description of the text for the user
  */
-final class DemoText {
+record DemoText(String source, List<DemoText.TextFile> files, long lines) {
 
   /** One file of the text. Its name is the key of its lines. */
   record TextFile(String name, List<String> lines) {}
-
-  private final String source;
-  private final List<TextFile> files;
-  private final long lines;
-  private final long bytes;
-
-  private DemoText(String source, List<TextFile> files) {
-    this.source = source;
-    this.files = List.copyOf(files);
-    this.lines = files.stream().mapToLong(file -> file.lines().size()).sum();
-    this.bytes =
-        files.stream()
-            .flatMap(file -> file.lines().stream())
-            .mapToLong(line -> line.getBytes(StandardCharsets.UTF_8).length)
-            .sum();
-  }
 
   /** Reads whole modules, java.base first, then by name, until there are {@code minLines} lines. */
   static DemoText ofThisJdk(long minLines) {
@@ -66,25 +52,15 @@ final class DemoText {
     String source =
         "the declarations of %d classes of JDK %s"
             .formatted(files.size(), System.getProperty("java.version"));
-    return new DemoText(source, files);
-  }
-
-  /** A description of the text for the user. */
-  String source() {
-    return source;
-  }
-
-  List<TextFile> files() {
-    return files;
-  }
-
-  long lines() {
-    return lines;
+    return new DemoText(source, List.copyOf(files), lines);
   }
 
   /** The size of the lines without their line ends. */
   long bytes() {
-    return bytes;
+    return files.stream()
+        .flatMap(file -> file.lines().stream())
+        .mapToLong(line -> line.getBytes(StandardCharsets.UTF_8).length)
+        .sum();
   }
 
   String sha256() {
@@ -113,9 +89,7 @@ final class DemoText {
     var modules = new ArrayList<Path>();
     modules.add(root.resolve("java.base"));
     try (var all = Files.list(root)) {
-      all.filter(module -> !module.endsWith("java.base"))
-          .sorted((a, b) -> a.toString().compareTo(b.toString()))
-          .forEach(modules::add);
+      all.filter(module -> !module.endsWith("java.base")).sorted().forEach(modules::add);
     }
     return modules;
   }

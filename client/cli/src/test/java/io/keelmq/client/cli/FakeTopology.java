@@ -78,7 +78,8 @@ public final class FakeTopology implements Topology {
 
   @Override
   public Examination.Probe probe(InstantSource clock) {
-    return () -> new Observation(statusOfAllVoters(), Map.of(), Map.of());
+    return () ->
+        new Observation(statusOfAllVoters(), Map.of(), Map.of(), Map.of(), List.of(), List.of());
   }
 
   @Override

@@ -38,7 +38,7 @@ public record Examination(Observation observation, List<Finding> findings, int p
   }
 
   /**
-   * As {@link #by(Eyes, Runnable)}, while there is time.
+   * As {@link #by(Probe, Runnable)}, while there is time.
    *
    * @param hasTime asked after a check: whether a pause and another check fit
    */

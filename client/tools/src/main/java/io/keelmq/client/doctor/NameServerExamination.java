@@ -84,53 +84,46 @@ final class NameServerExamination {
               .findFirst()
               .orElse(BrokerGroupRoute.getDefaultInstance()));
     }
-    differ(reported, BrokerGroupRoute::getClusterId)
-        .ifPresent(
-            words ->
-                findings.add(
-                    Finding.critical(
-                        Kind.CLUSTERS_DIFFER,
-                        group,
-                        "name servers assign it to different clusters: " + words,
-                        "configure brokers and clients with the name servers of one cluster only")));
-    differ(reported, route -> route.getLeaderNode() + " in term " + route.getTerm())
-        .ifPresent(
-            words ->
-                findings.add(
-                    Finding.warning(
-                        Kind.LEADERS_DIFFER,
-                        group,
-                        "name servers report different leaders: " + words,
-                        "check that every replica reaches every name server: name.servers and the network between them")));
-    differ(reported, NameServerExamination::nodes)
-        .ifPresent(
-            words ->
-                findings.add(
-                    Finding.warning(
-                        Kind.REPLICAS_DIFFER,
-                        group,
-                        "name servers report different replicas: " + words,
-                        "check that every replica reaches every name server: name.servers and the network between them")));
-    differ(reported, NameServerExamination::topics)
-        .ifPresent(
-            words ->
-                findings.add(
-                    Finding.warning(
-                        Kind.TOPICS_DIFFER,
-                        group,
-                        "name servers report different topics: " + words,
-                        "restart the name server with the older topics; it stores nothing and gets them from the brokers")));
+    String connect =
+        "check that every replica reaches every name server: name.servers and the network between them";
+    differ(reported, BrokerGroupRoute::getClusterId, "assign it to different clusters")
+        .map(
+            found ->
+                Finding.critical(
+                    Kind.CLUSTERS_DIFFER,
+                    group,
+                    found,
+                    "configure brokers and clients with the name servers of one cluster only"))
+        .ifPresent(findings::add);
+    differ(
+            reported,
+            route -> route.getLeaderNode() + " in term " + route.getTerm(),
+            "report different leaders")
+        .map(found -> Finding.warning(Kind.LEADERS_DIFFER, group, found, connect))
+        .ifPresent(findings::add);
+    differ(reported, NameServerExamination::nodes, "report different replicas")
+        .map(found -> Finding.warning(Kind.REPLICAS_DIFFER, group, found, connect))
+        .ifPresent(findings::add);
+    differ(reported, NameServerExamination::topics, "report different topics")
+        .map(
+            found ->
+                Finding.warning(
+                    Kind.TOPICS_DIFFER,
+                    group,
+                    found,
+                    "restart the name server with the older topics; it stores nothing and gets them from the brokers"))
+        .ifPresent(findings::add);
   }
 
   private static Optional<String> differ(
-      Map<String, BrokerGroupRoute> reported, Function<BrokerGroupRoute, String> what) {
+      Map<String, BrokerGroupRoute> reported, Function<BrokerGroupRoute, String> what, String how) {
     if (reported.values().stream().map(what).distinct().count() <= 1) {
       return Optional.empty();
     }
     return Optional.of(
         reported.entrySet().stream()
             .map(each -> each.getKey() + " reports " + named(what.apply(each.getValue())))
-            .collect(Collectors.joining(", ")));
+            .collect(Collectors.joining(", ", "name servers " + how + ": ", "")));
   }
 
   private static String named(String word) {

@@ -38,28 +38,6 @@ public record Observation(
     refusals = List.copyOf(refusals);
   }
 
-  public Observation(
-      ClusterStatus status,
-      Map<String, AddressSeen> addresses,
-      Map<String, OpsPage> pages,
-      Map<String, ConsumerGroupDescription> consumerGroups,
-      List<Problem> detailed) {
-    this(status, addresses, pages, consumerGroups, detailed, List.of());
-  }
-
-  public Observation(
-      ClusterStatus status,
-      Map<String, AddressSeen> addresses,
-      Map<String, OpsPage> pages,
-      Map<String, ConsumerGroupDescription> consumerGroups) {
-    this(status, addresses, pages, consumerGroups, List.of());
-  }
-
-  public Observation(
-      ClusterStatus status, Map<String, AddressSeen> addresses, Map<String, OpsPage> pages) {
-    this(status, addresses, pages, Map.of());
-  }
-
   /** What an address refers to. */
   public enum Place {
     REMOTE,

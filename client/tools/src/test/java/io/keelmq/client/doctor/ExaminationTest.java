@@ -556,7 +556,12 @@ class ExaminationTest {
     Observation plain = cluster.observation();
     var observation =
         new Observation(
-            plain.status(), plain.addresses(), plain.pages(), plain.consumerGroups(), detailed);
+            plain.status(),
+            plain.addresses(),
+            plain.pages(),
+            plain.consumerGroups(),
+            detailed,
+            List.of());
     return Examination.of(observation, 1).findings().get(0);
   }
 

@@ -166,7 +166,10 @@ public final class SoundCluster {
     return new Observation(
         new ClusterStatus(one.status().nameServers(), List.of(first, second)),
         addresses,
-        one.pages());
+        one.pages(),
+        Map.of(),
+        List.of(),
+        List.of());
   }
 
   public Observation observation() {
@@ -226,6 +229,11 @@ public final class SoundCluster {
                 routes.get(node).getOpsAddress(),
                 new OpsPage(lines, NOW_MILLIS - 20, NOW_MILLIS + 20)));
     return new Observation(
-        new ClusterStatus(servers, empty ? List.of() : List.of(group)), addresses, seen);
+        new ClusterStatus(servers, empty ? List.of() : List.of(group)),
+        addresses,
+        seen,
+        Map.of(),
+        List.of(),
+        List.of());
   }
 }
