@@ -60,7 +60,7 @@ public final class RecordSource {
       while (at < end) {
         int most = (int) Math.min(RUNS_PER_LOOKUP, end - at);
         long before = at;
-        for (StoredRun run : state.runs(topicId, queue, at, most)) {
+        for (StoredRun run : state.recentRuns(topicId, queue, at, most)) {
           if (run.firstOffset() >= end) {
             break;
           }

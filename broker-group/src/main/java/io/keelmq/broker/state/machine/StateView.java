@@ -244,6 +244,37 @@ public final class StateView {
         .runs(fromOffset, toOffset, limit).stream().map(clockTimes()::of).toList();
   }
 
+  /**
+   * Like {@link #runs(long, int, long, int)}, for a reader that keeps up with its queue: the store
+   * is not read if the runs are in memory.
+   */
+  public List<StoredRun> recentRuns(long topicId, int queue, long fromOffset, int limit) {
+    if (caching().topic(topicId).map(Topic::isLite).orElse(true)) {
+      return runs(topicId, queue, fromOffset, limit);
+    }
+    return fromMemory(state -> state.runsByKey(topicId, queue, fromOffset, limit))
+        .filter(runs -> !runs.isEmpty())
+        .orElseGet(() -> runs(topicId, queue, fromOffset, limit));
+  }
+
+  /** Empty unless a run begins at the offset. */
+  private List<StoredRun> runsByKey(long topicId, int queue, long fromOffset, int limit) {
+    QueueBounds bounds = bounds(topicId, queue);
+    var runs = new ArrayList<StoredRun>();
+    if (fromOffset < bounds.firstOffset()) {
+      return runs;
+    }
+    for (long next = fromOffset; next < bounds.endOffset() && runs.size() < limit; ) {
+      Optional<StoredRun> run = runFrom(topicId, queue, next);
+      if (run.isEmpty()) {
+        return List.of();
+      }
+      runs.add(run.get());
+      next += run.get().count();
+    }
+    return runs;
+  }
+
   /** The last run that begins before an offset. It ends earlier if messages have expired. */
   public Optional<StoredRun> runBefore(long topicId, int queue, long offset) {
     return new ExpiredOffsets(tables, topicId, queue).runBefore(offset).map(clockTimes()::of);

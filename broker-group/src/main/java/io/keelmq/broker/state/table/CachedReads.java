@@ -29,12 +29,14 @@ public record CachedReads(TableReads store, boolean mayBlock, Consumer<CachedRow
 
   @Override
   public Optional<byte[]> get(Table table, byte[] key) {
-    if (mayBlock) {
-      return store.getAndCache(table, key);
-    }
+    return mayBlock ? store.getAndCache(table, key) : getCached(table, key).value();
+  }
+
+  @Override
+  public CachedRow getCached(Table table, byte[] key) {
     CachedRow row = store.getCached(table, key);
     onRead.accept(row);
-    return row.value();
+    return row;
   }
 
   @Override
