@@ -18,16 +18,28 @@ import java.util.function.Consumer;
  * @param done called with the outcome; see {@link Replica#propose}
  * @param term the only term in which the command may be proposed, because the leader of that term
  *     decided on it. Absent if the term does not matter
+ * @param mayWait whether the command may wait a few milliseconds to share the entry of another one,
+ *     because no further work waits for its outcome
  */
 public record Proposal(
     Optional<CommandOrigin> origin,
     LogCommand command,
     List<ByteBuffer> records,
     Consumer<ProposalOutcome> done,
-    OptionalLong term) {
+    OptionalLong term,
+    boolean mayWait) {
 
   public Proposal {
     records = List.copyOf(records);
+  }
+
+  public Proposal(
+      Optional<CommandOrigin> origin,
+      LogCommand command,
+      List<ByteBuffer> records,
+      Consumer<ProposalOutcome> done,
+      OptionalLong term) {
+    this(origin, command, records, done, term, /* mayWait= */ false);
   }
 
   public Proposal(

@@ -84,6 +84,10 @@ final class BrokerMetrics {
         api.trimmedRanges::sum);
     metrics.counter("keelmq_grants_total", "grants of leases proposed", api.grants::sum);
     metrics.counter(
+        "keelmq_early_grants_total",
+        "grants proposed together with the send of their messages",
+        api.earlyGrants::sum);
+    metrics.counter(
         "keelmq_empty_grants_total", "grants that leased no message", api.emptyGrants::sum);
     metrics.counter(
         "keelmq_lease_renewals_total",

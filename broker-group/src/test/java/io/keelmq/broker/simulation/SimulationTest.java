@@ -132,6 +132,7 @@ class SimulationTest {
 
     assertTrue(cluster.leaderChanges() > 3, "leader changes");
     assertTrue(cluster.count(stats -> stats.forwards.sum()) > 3, "calls that followers forwarded");
+    assertTrue(cluster.count(stats -> stats.earlyGrants.sum()) > 3, "grants with their sends");
     assertTrue(
         cluster.count(stats -> stats.republished.sum()) > 0,
         "batches that brokers published again");

@@ -136,18 +136,14 @@ final class ConsumeSession implements ConsumeLink.Events {
     return credit;
   }
 
-  /**
-   * Submits a decision on a message, from any thread.
-   *
-   * @param mayWait true if no caller waits for the result
-   */
-  void settle(Settling settling, boolean mayWait) {
+  /** Submits a decision on a message, from any thread. */
+  void settle(Settling settling) {
     if (ending) {
       settling.fail(closed());
       return;
     }
     submitted.add(settling);
-    if (!(mayWait && waitsForMore()) && awake.compareAndSet(false, true)) {
+    if (!(settling.mayWait() && waitsForMore()) && awake.compareAndSet(false, true)) {
       core.loop().execute(this::takeSubmitted);
     }
     if (done) {

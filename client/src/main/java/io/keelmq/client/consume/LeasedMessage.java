@@ -123,13 +123,13 @@ public final class LeasedMessage {
 
   private CompletableFuture<Void> settle(
       SettlementKind kind, long millis, String error, boolean mayWait) {
-    var mine = new Settling(this, kind, millis, error);
+    var mine = new Settling(this, kind, millis, error, mayWait);
     if (decision.compareAndSet(null, mine)) {
       if (kind == SettlementKind.NACK || kind == SettlementKind.RELEASE) {
         // At once: a thread that checks a later message of the lease can be faster than the loop.
         lease.returned(offset());
       }
-      session.settle(mine, mayWait);
+      session.settle(mine);
       return mine.decided();
     }
     Settling first = decision.get();
@@ -149,7 +149,7 @@ public final class LeasedMessage {
           new IllegalStateException(this + " is settled: its lease cannot be extended"));
     }
     var settling = new Settling(this, SettlementKind.EXTEND, millis);
-    session.settle(settling, false);
+    session.settle(settling);
     return settling.extended();
   }
 

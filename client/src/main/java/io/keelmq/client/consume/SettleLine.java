@@ -93,7 +93,9 @@ final class SettleLine {
     }
 
     Settle toProto() {
-      var settle = Settle.newBuilder().setSequence(sequence);
+      boolean inBackground =
+          parts.stream().allMatch(part -> part.settled.stream().allMatch(Settling::mayWait));
+      var settle = Settle.newBuilder().setSequence(sequence).setInBackground(inBackground);
       parts.forEach(part -> settle.addSettlements(part.toProto()));
       return settle.build();
     }

@@ -17,6 +17,7 @@ final class Settling {
   private final SettlementKind kind;
   private final long millis;
   private final String error;
+  private final boolean mayWait;
   private final CompletableFuture<Void> decided;
   private final CompletableFuture<Instant> extended;
 
@@ -26,10 +27,11 @@ final class Settling {
   int companions;
 
   Settling(LeasedMessage message, SettlementKind kind, long millis) {
-    this(message, kind, millis, "");
+    this(message, kind, millis, "", false);
   }
 
-  Settling(LeasedMessage message, SettlementKind kind, long millis, String error) {
+  Settling(LeasedMessage message, SettlementKind kind, long millis, String error, boolean mayWait) {
+    this.mayWait = mayWait;
     this.error = error.substring(0, Math.min(error.length(), MAX_ERROR));
     this.message = message;
     this.kind = kind;
@@ -53,6 +55,11 @@ final class Settling {
 
   String error() {
     return error;
+  }
+
+  /** Whether neither the application nor a later message waits for the decision. */
+  boolean mayWait() {
+    return mayWait;
   }
 
   boolean isExtension() {

@@ -1,6 +1,7 @@
 package io.keelmq.client.consume;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -45,6 +46,16 @@ class SettleLineTest {
     assertEquals(500, settle.getSettlements(1).getMillis());
     assertEquals(second.ref(), settle.getSettlements(2).getLease());
     assertNull(line.next(8));
+  }
+
+  @Test
+  void aRequestIsInTheBackgroundOnlyIfNobodyWaitsForAnyOfItsDecisions() {
+    line.add(new Settling(message(lease(1), 1), SettlementKind.ACK, 0, "", true));
+    assertTrue(line.next(8).toProto().getInBackground());
+
+    line.add(new Settling(message(lease(2), 1), SettlementKind.ACK, 0, "", true));
+    line.add(ack(lease(3), 1));
+    assertFalse(line.next(8).toProto().getInBackground());
   }
 
   @Test

@@ -109,7 +109,7 @@ public final class PendingCommand {
    * the next grant follows it closely.
    */
   boolean mayWait() {
-    return settled >= LARGE_SETTLEMENT;
+    return proposal.mayWait() || settled >= LARGE_SETTLEMENT;
   }
 
   /** Notifies the caller, unless this has been done. */

@@ -147,6 +147,10 @@ final class BrokerGroupServices {
     }
   }
 
+  DeliveryPlanners planners() {
+    return planners;
+  }
+
   /** Begins to follow the replica. Called once. */
   void start() {
     context.replica().onApplied(this::applied);

@@ -109,6 +109,7 @@ public final class PortServices {
     var services =
         new BrokerGroupServices(
             context, identity, control, hosting, accounts, options, readers, protocols, originId);
+    served.addGrantsFrom(services.planners()::earlyGrants);
     groups.add(context, control);
     services.start();
     dispatch.add(services);

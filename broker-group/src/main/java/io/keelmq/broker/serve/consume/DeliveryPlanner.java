@@ -1,17 +1,21 @@
 package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.Leadership;
+import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.Traffic;
+import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.v1.Code;
 import java.util.List;
 import java.util.Optional;
@@ -73,6 +77,10 @@ final class DeliveryPlanner {
   private final Optional<PlannerNames> names;
 
   private final PlanSource source;
+
+  /** False if the order of deliveries depends on message groups, priorities or names. */
+  private final boolean takesAnyNext;
+
   private final ConsumerGroupMembers members = new ConsumerGroupMembers();
   private final PlannerFilters filters;
   private final PlannerStreams streams;
@@ -80,6 +88,9 @@ final class DeliveryPlanner {
 
   /** Whether the planner must be woken when a queue grows. */
   private volatile boolean hungry;
+
+  /** Whether the last pass has left consumers waiting that may get {@link #grantEarly}. */
+  private volatile boolean grantsEarly;
 
   /** Whether it must be woken when a client settles messages. */
   private volatile boolean holdsBack;
@@ -174,6 +185,7 @@ final class DeliveryPlanner {
             suspects,
             mail);
     this.source = names.isPresent() ? names.get() : queues;
+    this.takesAnyNext = !planning.fifo() && !topic.isLite() && topic.type() != TopicType.PRIORITY;
     this.grants =
         new GrantsInFlight(
             context,
@@ -235,6 +247,39 @@ final class DeliveryPlanner {
     if (mayHavePolledLeases) {
       mail.post(() -> polled.gone(clientId));
     }
+  }
+
+  /**
+   * Called on any thread before a send is proposed. Adds grants of its messages to waiting
+   * consumers, which the caller must propose behind the send. Does not block.
+   */
+  void grantEarly(List<NewMessages> sent, List<Proposal> to) {
+    if (grantsEarly && planning.state().fromMemory(this::mayGrant).orElse(false)) {
+      mail.ifIdle(() -> to.addAll(planEarly(sent)));
+    }
+  }
+
+  /** A grant has the name of its group, which another group may have got meanwhile. */
+  private boolean mayGrant(StateView state) {
+    return state
+        .consumerGroup(consumerGroup)
+        .filter(now -> now.id() == key.groupId() && !now.paused())
+        .isPresent();
+  }
+
+  private List<Proposal> planEarly(List<NewMessages> sent) {
+    for (NewMessages some : sent) {
+      if (some.topic().equals(topic)
+          && some.bytes() <= GRANT_BYTES
+          && grants.hasCapacity()
+          && !unsent.isFull()) {
+        queues.planEarly(some).ifPresent(this::grant);
+      }
+    }
+    streams.endPlanning();
+    mayHavePolledLeases = true;
+    mayHaveUnsent = true;
+    return grants.take();
   }
 
   /** Called on the listener thread when a queue has grown. */
@@ -385,6 +430,7 @@ final class DeliveryPlanner {
       mayHavePolledLeases = !polled.isEmpty() || !grants.isIdle();
       mayHaveUnsent = !unsent.isFull() || streams.haveUnsent();
       hungry = streams.anybodyWaits();
+      grantsEarly = hungry && takesAnyNext && planning.state().allows(Feature.EARLY_GRANTS);
       more = hungry && mail.hasNotes();
     }
     return more;
@@ -395,8 +441,7 @@ final class DeliveryPlanner {
   }
 
   private boolean isPaused() {
-    return context
-        .replica()
+    return planning
         .state()
         .consumerGroup(consumerGroup)
         .filter(StateRecords.ConsumerGroup::paused)
@@ -562,17 +607,19 @@ final class DeliveryPlanner {
     if (owed.isPresent()) {
       grants.deliverAgain(stream, stream.again.remove());
       grants.decided(stream);
+      streams.goBehind(stream);
     } else {
-      Optional<GrantPlan> plan =
-          source.plan(stream, Math.min(GRANT_BYTES, MAX_UNSENT_BYTES - stream.unsentBytes));
-      if (plan.isEmpty()) {
-        return true;
-      }
-      grants.add(plan.get());
-      streams.granted(plan.get());
+      source
+          .plan(stream, Math.min(GRANT_BYTES, MAX_UNSENT_BYTES - stream.unsentBytes))
+          .ifPresent(this::grant);
     }
-    streams.goBehind(stream);
     return true;
+  }
+
+  private void grant(GrantPlan plan) {
+    grants.add(plan);
+    streams.granted(plan);
+    streams.goBehind(plan.consumer());
   }
 
   /** Ends the planner if its consumer group was deleted or converted, or has given up the topic. */

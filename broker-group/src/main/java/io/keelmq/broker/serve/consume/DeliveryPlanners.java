@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.Leadership;
+import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -39,6 +40,9 @@ public final class DeliveryPlanners {
 
   /** Pause before the leases of a consumer group are read again after a failure. */
   private static final long READ_AGAIN_MILLIS = 1_000;
+
+  /** A send waits until its entry is applied. So further planners use the next entry. */
+  static final int MAX_EARLY_GRANTS = 16;
 
   private static final Logger LOG = LoggerFactory.getLogger(DeliveryPlanners.class);
 
@@ -179,6 +183,40 @@ public final class DeliveryPlanners {
    */
   public void gone(String clientId) {
     planners.values().forEach(planner -> planner.gone(clientId));
+  }
+
+  /**
+   * Returns grants for consumers that wait for the messages of these proposals. The caller must
+   * propose them behind the others, so that a message needs one entry on its way to a consumer.
+   * Does not block.
+   */
+  public List<Proposal> earlyGrants(List<Proposal> proposals) {
+    if (planners.isEmpty()) {
+      return List.of();
+    }
+    List<NewMessages> sent = NewMessages.of(proposals);
+    if (sent.isEmpty()) {
+      return List.of();
+    }
+    var grants = new ArrayList<Proposal>();
+    StateView state = context.replica().state();
+    for (long topicId : state.fromMemory(rows -> topicIds(rows, sent)).orElse(List.of())) {
+      for (DeliveryPlanner planner : ofTopic.getOrDefault(topicId, Set.of())) {
+        if (grants.size() < MAX_EARLY_GRANTS) {
+          planner.grantEarly(sent, grants);
+        }
+      }
+    }
+    context.stats().earlyGrants.add(grants.size());
+    return grants;
+  }
+
+  private static List<Long> topicIds(StateView state, List<NewMessages> sent) {
+    return sent.stream()
+        .map(NewMessages::topic)
+        .distinct()
+        .flatMap(name -> state.topic(name).map(Topic::id).stream())
+        .toList();
   }
 
   private void remove(Key key, DeliveryPlanner planner) {

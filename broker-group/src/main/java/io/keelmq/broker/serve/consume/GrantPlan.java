@@ -15,7 +15,7 @@ import java.util.Set;
  * @param fromCursor whether it includes offsets from the cursor on
  * @param ready included batches, which no other plan may include meanwhile
  * @param hashes message groups that this plan expects to lock
- * @param runs for each grant, the runs that contain its offsets
+ * @param runs for each grant, the runs that contain its offsets; none if it is {@link #early}
  * @param judgedUpTo number of the group's newest filter that messages were compared with
  * @param single whether it hands out one of the {@link Suspects} singly
  */
@@ -31,4 +31,22 @@ record GrantPlan(
     List<GrantLeases.Grant> grants,
     List<List<StoredRun>> runs,
     int judgedUpTo,
-    boolean single) {}
+    boolean single) {
+
+  /** A grant of the next messages of a queue, which is proposed behind their send. */
+  static GrantPlan early(NewMessages sent, int generation, Attachment consumer, int judgedUpTo) {
+    return new GrantPlan(
+        sent.queue(),
+        generation,
+        consumer,
+        sent.count(),
+        sent.bytes(),
+        /* fromCursor= */ true,
+        List.of(),
+        Set.of(),
+        List.of(GrantLeases.Grant.newBuilder().setNextMessages(sent.count()).build()),
+        List.of(List.of()),
+        judgedUpTo,
+        /* single= */ false);
+  }
+}

@@ -132,9 +132,15 @@ final class GrantsInFlight {
   /** Proposes the grants together, so that a consumer of several queues waits for one entry. */
   void flush() {
     if (!planned.isEmpty()) {
-      context.replica().proposeAll(planned);
-      planned = new ArrayList<>();
+      context.replica().proposeAll(take());
     }
+  }
+
+  /** In place of {@link #flush}: returns the grants, which the caller must propose. */
+  List<Proposal> take() {
+    List<Proposal> taken = planned;
+    planned = new ArrayList<>();
+    return taken;
   }
 
   private void ended(GrantPlan plan, ProposalOutcome outcome) {

@@ -52,6 +52,7 @@ final class LeaseDeliveries {
   }
 
   /**
+   * @param runs those that contain the offsets; none if they are still to be looked up
    * @param again delivered earlier as the same attempt
    * @param inQueueOrder whether the lease locks the messages of its queue that have no message
    *     group
@@ -101,7 +102,11 @@ final class LeaseDeliveries {
   }
 
   /** Delivers a lease, or releases it if its consumer takes no more. */
-  void deliver(Attachment to, Leased leased) {
+  void deliver(Attachment to, Leased planned) {
+    Leased leased =
+        planned.runs().isEmpty()
+            ? planned.with(runsOf(planned.lease(), planned.offsets()))
+            : planned;
     if (!tryToDeliver(to, leased)) {
       stalled.add(new Stalled(to, leased));
     }
@@ -118,12 +123,11 @@ final class LeaseDeliveries {
     OffsetSet rest = batch.offsets().minus(offsets);
 
     to.credit -= offsets.size();
-    List<StoredRun> runs = runsOf(lease, offsets);
     var leased =
         new Leased(
             lease,
             offsets,
-            runs,
+            List.of(),
             batch.attempt(),
             batch.deadlineMillis(),
             true,

@@ -241,6 +241,7 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
                     kind(settlement), lease.id(), offsets(settlement), settlement.getMillis())
                 .setError(error(settlement))
                 .build(),
+            settle.getInBackground(),
             decided);
       }
     }

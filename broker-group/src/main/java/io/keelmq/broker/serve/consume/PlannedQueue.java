@@ -81,6 +81,9 @@ final class PlannedQueue {
   private int grantsInFlight;
   private int cursorGrantsInFlight;
 
+  /** Whether the last grant leased nothing. Refused sends must not cost an early grant each. */
+  private boolean wasEmpty;
+
   /** Runs that contain `next` and later offsets, as far as they were looked up. */
   private final ArrayDeque<StoredRun> runs = new ArrayDeque<>();
 
@@ -254,6 +257,22 @@ final class PlannedQueue {
     draft.endFromCursor(from, next, List.of());
     from = next;
     return Optional.of(reserve(in, draft, consumer));
+  }
+
+  /**
+   * Plans a grant of messages that are not stored yet, without reading anything. The state machine
+   * chooses their offsets, so nothing is planned from the cursor until that has been read again.
+   *
+   * @return empty unless the last plan has left nothing that the grant could overtake or disturb
+   */
+  Optional<GrantPlan> planEarly(Attachment consumer, NewMessages sent) {
+    if (inDoubt || wasEmpty || emptyInARow > 0 || paused.isPresent() || hasFiltered()) {
+      return Optional.empty();
+    }
+    inDoubt = true;
+    grantsInFlight++;
+    cursorGrantsInFlight++;
+    return Optional.of(GrantPlan.early(sent, generation, consumer, judgedUpTo));
   }
 
   private Cursor cursor(Planning in) {
@@ -729,7 +748,7 @@ final class PlannedQueue {
       runs.remove();
     }
     if (runs.isEmpty() && next < bounds.endOffset()) {
-      runs.addAll(in.state().runs(in.topicId(), queue, next, RUNS_PER_LOOKUP));
+      runs.addAll(in.state().recentRuns(in.topicId(), queue, next, RUNS_PER_LOOKUP));
     }
     if (runs.isEmpty() ? next < bounds.endOffset() : runs.peek().firstOffset() > next) {
       // The grant passes expired messages like filtered ones, and the state machine counts them.
@@ -770,6 +789,7 @@ final class PlannedQueue {
       return 0;
     }
     grantsInFlight--;
+    wasEmpty = leased == 0;
     boolean wasInDoubt = inDoubt;
     if (plan.fromCursor()) {
       cursorGrantsInFlight--;

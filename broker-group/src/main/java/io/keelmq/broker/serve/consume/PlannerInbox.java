@@ -79,6 +79,25 @@ final class PlannerInbox {
     }
   }
 
+  /**
+   * Runs a task in place of a pass, on this thread, unless a pass is queued or running, or the
+   * planner has ended. The task must not block.
+   */
+  void ifIdle(Runnable task) {
+    if (!calls.compareAndSet(0, 1)) {
+      return;
+    }
+    try {
+      if (!isClosed()) {
+        task.run();
+      }
+    } finally {
+      if (!calls.compareAndSet(1, 0)) {
+        queuePass();
+      }
+    }
+  }
+
   /** Adds a stream. Returns false if the planner has ended. */
   boolean arrive(Attachment stream) {
     synchronized (this) {

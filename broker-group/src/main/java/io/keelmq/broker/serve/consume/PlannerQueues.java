@@ -219,6 +219,29 @@ final class PlannerQueues implements PlanSource {
     return plan;
   }
 
+  /**
+   * Plans the messages of a send that is about to be proposed, for a consumer that takes all
+   * messages and has nothing else to get. Reads nothing.
+   */
+  Optional<GrantPlan> planEarly(NewMessages sent) {
+    int queue = sent.queue();
+    if (queue < 0 || !own.get(queue) || !started.get(queue)) {
+      return Optional.empty();
+    }
+    for (FilterUse use : filters.uses()) {
+      if (use.hasWaiting() && use.filter().takesAll() && use.active.isEmpty()) {
+        Attachment stream = use.waiting.iterator().next();
+        boolean fits =
+            stream.canTake()
+                && sent.count() <= Math.min(stream.credit, stream.maxBatchMessages())
+                && stream.again.isEmpty()
+                && !suspects.hasTurn(stream);
+        return fits ? queues.get(queue).planEarly(stream, sent) : Optional.empty();
+      }
+    }
+    return Optional.empty();
+  }
+
   private void offerLater(PlannedQueue queue, List<LeaseId> passedOver) {
     if (!passedOver.isEmpty()) {
       mail.later(

@@ -48,7 +48,7 @@ final class SettleBatches {
 
   private record Queue(int queue, int generation) {}
 
-  private record Waiting(SettleLeases.Settlement settlement, Decided decided) {}
+  private record Waiting(SettleLeases.Settlement settlement, boolean mayWait, Decided decided) {}
 
   private final ServerContext context;
   private final String consumerGroup;
@@ -77,11 +77,15 @@ final class SettleBatches {
     this.owner = owner;
   }
 
-  /** Adds a settlement. Must be followed by {@link #flush}. */
-  void add(LeaseKey lease, SettleLeases.Settlement settlement, Decided decided) {
+  /**
+   * Adds a settlement. Must be followed by {@link #flush}.
+   *
+   * @param mayWait as in {@link Proposal}
+   */
+  void add(LeaseKey lease, SettleLeases.Settlement settlement, boolean mayWait, Decided decided) {
     waiting
         .computeIfAbsent(new Queue(lease.queue(), lease.generation()), key -> new ArrayDeque<>())
-        .add(new Waiting(settlement, decided));
+        .add(new Waiting(settlement, mayWait, decided));
   }
 
   /**
@@ -94,6 +98,7 @@ final class SettleBatches {
     add(
         lease,
         Commands.settlement(kind, lease.id(), offsets, millis).build(),
+        /* mayWait= */ false,
         new Decided() {
           @Override
           public void by(Reply.SettledPart part) {
@@ -154,7 +159,9 @@ final class SettleBatches {
   private void propose(Queue queue, List<Waiting> batch) {
     inFlight++;
     var settlements = new ArrayList<SettleLeases.Settlement>(batch.size());
+    boolean mayWait = true;
     for (Waiting one : batch) {
+      mayWait &= one.mayWait();
       settlements.add(one.settlement());
     }
     context
@@ -171,7 +178,8 @@ final class SettleBatches {
                         .addAllSettlements(settlements)),
                 List.of(),
                 outcome -> owner.execute(() -> ended(queue, batch, outcome)),
-                term));
+                term,
+                mayWait));
   }
 
   private void ended(Queue queue, List<Waiting> batch, ProposalOutcome outcome) {

@@ -99,6 +99,11 @@ final class Suspects {
     return freed;
   }
 
+  /** Whether the consumer's client is to get suspects next, or has just got one. */
+  boolean hasTurn(Attachment stream) {
+    return turns.containsKey(stream.clientId());
+  }
+
   /** Ends the client's wait, and returns the queue for which it has waited. */
   OptionalInt takeTurn(Attachment stream) {
     String clientId = stream.clientId();

@@ -32,6 +32,7 @@ import java.util.function.Function;
  * @param handles absent if a handle cannot be parsed
  * @param lenient whether the call was waiting or is a repeat; a lease that expired meanwhile is
  *     then not the client's fault
+ * @param inBackground whether the client goes on with its next messages before it has the answer
  * @param answer creates the response from one result for each handle
  */
 public record Settling<R>(
@@ -43,13 +44,14 @@ public record Settling<R>(
     SettleLeases.Kind kind,
     long millis,
     boolean lenient,
+    boolean inBackground,
     Function<List<Settling.Result>, R> answer)
     implements LeaderCall.AtLeader<R> {
 
   /** A consumer group and a topic that it reads. */
   public record Target(String group, String topic) {}
 
-  private record KnownTarget(Target names, long groupId, Topic topic) {
+  private record KnownTarget(Target names, long groupId, Topic topic, boolean fifo) {
 
     boolean has(String brokerGroup, ReceiptHandle handle) {
       return handle.brokerGroup().equals(brokerGroup)
@@ -76,7 +78,10 @@ public record Settling<R>(
 
   private record Queue(Target target, int queue, int generation) {}
 
-  private record Part(int index, ReceiptHandle handle, Target target) {
+  /**
+   * @param mayWait whether no later message waits until this one is acknowledged
+   */
+  private record Part(int index, ReceiptHandle handle, Target target, boolean mayWait) {
 
     Queue queue() {
       return new Queue(target, handle.lease().queue(), handle.lease().generation());
@@ -130,7 +135,8 @@ public record Settling<R>(
       Optional<StateRecords.ConsumerGroup> group = state.consumerGroup(target.group());
       Optional<Topic> topic = state.topic(target.topic());
       if (group.isPresent() && topic.isPresent()) {
-        known.add(new KnownTarget(target, group.get().id(), topic.get()));
+        known.add(
+            new KnownTarget(target, group.get().id(), topic.get(), group.get().settings().fifo()));
       }
     }
     return known;
@@ -147,7 +153,8 @@ public record Settling<R>(
     Optional<ReceiptHandle> handle = handles.get(index);
     for (KnownTarget target : known) {
       if (handle.isPresent() && target.has(context.nameForIds(), handle.get())) {
-        return Optional.of(new Part(index, handle.get(), target.names()));
+        return Optional.of(
+            new Part(index, handle.get(), target.names(), inBackground && !target.fifo()));
       }
     }
     return Optional.empty();
@@ -193,7 +200,11 @@ public record Settling<R>(
     Part first = parts.get(0);
     if (kind == SettleLeases.Kind.ACK
         && parts.size() == 1
-        && acks.offer(first.target(), first.handle(), found -> gathering.addShared(first, found))) {
+        && acks.offer(
+            first.target(),
+            first.handle(),
+            first.mayWait(),
+            found -> gathering.addShared(first, found))) {
       return;
     }
     var settlements = new ArrayList<SettleLeases.Settlement>(parts.size());

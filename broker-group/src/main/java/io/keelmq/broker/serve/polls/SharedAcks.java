@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.polls;
 
+import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.consume.LeaseKey;
@@ -15,6 +16,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -39,7 +42,8 @@ public final class SharedAcks {
     NONE
   }
 
-  private record Lease(Settling.Target names, long groupId, long topicId, LeaseKey key) {}
+  private record Lease(
+      Settling.Target names, long groupId, long topicId, LeaseKey key, boolean mayWait) {}
 
   private record Ack(long offset, Consumer<LeaderCall.Answer<Found>> done) {}
 
@@ -57,12 +61,16 @@ public final class SharedAcks {
   }
 
   /**
+   * @param mayWait as in {@link Proposal}
    * @param done called once, on any thread, with the outcome of the command that has the message
    * @return false at {@link #MAX_OPEN}; {@code done} is not called then
    */
   boolean offer(
-      Settling.Target names, ReceiptHandle handle, Consumer<LeaderCall.Answer<Found>> done) {
-    var lease = new Lease(names, handle.groupId(), handle.topicId(), handle.lease());
+      Settling.Target names,
+      ReceiptHandle handle,
+      boolean mayWait,
+      Consumer<LeaderCall.Answer<Found>> done) {
+    var lease = new Lease(names, handle.groupId(), handle.topicId(), handle.lease(), mayWait);
     var ack = new Ack(handle.offset(), done);
     synchronized (this) {
       if (open == MAX_OPEN) {
@@ -90,14 +98,19 @@ public final class SharedAcks {
     context
         .replica()
         .propose(
-            Commands.of(
-                SettleLeases.newBuilder()
-                    .setConsumerGroup(lease.names().group())
-                    .setTopic(lease.names().topic())
-                    .setQueue(lease.key().queue())
-                    .setGeneration(lease.key().generation())
-                    .addSettlements(settlement)),
-            outcome -> ended(lease, acks, offsets, outcome));
+            new Proposal(
+                Optional.empty(),
+                Commands.of(
+                    SettleLeases.newBuilder()
+                        .setConsumerGroup(lease.names().group())
+                        .setTopic(lease.names().topic())
+                        .setQueue(lease.key().queue())
+                        .setGeneration(lease.key().generation())
+                        .addSettlements(settlement)),
+                List.of(),
+                outcome -> ended(lease, acks, offsets, outcome),
+                OptionalLong.empty(),
+                lease.mayWait()));
   }
 
   private void ended(Lease lease, List<Ack> acks, OffsetSet offsets, ProposalOutcome outcome) {

@@ -352,6 +352,10 @@ final class SettleHandler {
           new Settling.Target(
               scope.group(wanted.group().getName()), scope.topic(wanted.topic().getName())));
     }
+    // Java's push consumer does not wait for an acknowledgement. Those of other SDKs may.
+    boolean inBackground =
+        from.sdk() == Sdk.JAVA
+            && wanted.handles().get(0).filter(ReceiptHandle::renewed).isPresent();
     return done ->
         new Settling<>(
                 served.context(),
@@ -362,6 +366,7 @@ final class SettleHandler {
                 wanted.effectiveKind(),
                 wanted.millis(),
                 waited.getAsBoolean(),
+                inBackground,
                 answer)
             .run(done);
   }

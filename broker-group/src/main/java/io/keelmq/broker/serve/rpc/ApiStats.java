@@ -83,6 +83,9 @@ public final class ApiStats {
   /** Lease grants that were proposed. */
   public final LongAdder grants = new LongAdder();
 
+  /** Those that were proposed together with the send of their messages. */
+  public final LongAdder earlyGrants = new LongAdder();
+
   /** Grants that were meant to lease messages but leased none. */
   public final LongAdder emptyGrants = new LongAdder();
 

@@ -13,12 +13,15 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * A replica as serving code sees it. Below feature level {@link LevelRange#SERVED} it does not lead
  * and reaches no read point, so calls wait as they do in an election, and no other serving code
  * checks for lower levels. A follower still forwards calls: its rows may be far behind those of its
- * leader. Thread-safe.
+ * leader. Every command passes it, so it adds the grants that share the entry of a send.
+ * Thread-safe.
  */
 public final class ServedReplica implements Replica {
 
@@ -27,6 +30,8 @@ public final class ServedReplica implements Replica {
 
   /** Stays true once it is, because a level never falls. */
   private volatile boolean hasLevel;
+
+  private volatile UnaryOperator<List<Proposal>> earlyGrants = proposals -> List.of();
 
   public ServedReplica(Replica replica, PortContext port) {
     this.replica = replica;
@@ -96,12 +101,32 @@ public final class ServedReplica implements Replica {
 
   @Override
   public void propose(Proposal proposal) {
-    replica.propose(proposal);
+    proposeAll(List.of(proposal));
   }
 
   @Override
   public void proposeAll(List<Proposal> proposals) {
-    replica.proposeAll(proposals);
+    List<Proposal> grants = earlyGrants.apply(proposals);
+    if (grants.isEmpty()) {
+      replica.proposeAll(proposals);
+      return;
+    }
+    try {
+      replica.proposeAll(Stream.concat(proposals.stream(), grants.stream()).toList());
+    } catch (IllegalArgumentException malformedSend) {
+      // The queues of these grants would wait for their outcome forever.
+      replica.proposeAll(grants);
+      throw malformedSend;
+    }
+  }
+
+  /**
+   * Called once, before the replica serves.
+   *
+   * @param source returns the grants that follow some proposals in their entry
+   */
+  public void addGrantsFrom(UnaryOperator<List<Proposal>> source) {
+    earlyGrants = source;
   }
 
   @Override

@@ -138,11 +138,32 @@ public final class Grants {
         for (Candidates candidates : grant.getCandidatesList()) {
           fromName(granting, i, lite.get(), candidates);
         }
+      } else if (grant.getNextMessages() > 0) {
+        next(granting, i, grant.getNextMessages());
       } else if (Commands.isFromCursor(grant)) {
         gapLeft -= fromCursor(granting, i, grant, gapLeft);
       } else {
         fromReady(granting, i, grant);
       }
+    }
+  }
+
+  /**
+   * Leases the messages at the cursor. Their message groups are unknown, and only a planner reports
+   * what retention has deleted, so these cases are left to a grant that names its messages.
+   */
+  private static void next(Granting granting, int number, int most) {
+    QueueLeases queue = granting.queue();
+    long from = queue.nextOffset();
+    int count = (int) Math.min(most, queue.endOffset() - from);
+    if (count > 0 && !queue.isFifo() && from >= queue.firstOffset()) {
+      Grant named =
+          Grant.newBuilder()
+              .setFromOffset(from)
+              .setToOffset(from + count)
+              .addCandidates(Commands.candidates(0, OffsetSet.range(from, count)))
+              .build();
+      fromCursor(granting, number, named, 0);
     }
   }
 
@@ -445,6 +466,10 @@ public final class Grants {
     long parts = 0;
     for (Grant grant : command.getGrantsList()) {
       parts += 1 + grant.getCandidatesCount() + grant.getWaitsCount();
+      if (grant.getNextMessages() < 0) {
+        return invalid("a grant of " + grant.getNextMessages() + " messages: expected 1 or more");
+      }
+      messages += grant.getNextMessages();
       for (Waits waits : grant.getWaitsList()) {
         waiting += OffsetSet.sizeOf(waits.getOffsets());
         if (Commands.isFromCursor(grant) && waits.getFiltersList().isEmpty()) {

@@ -151,6 +151,11 @@ final class QueueLeases {
     return bounds().firstOffset();
   }
 
+  /** One after the queue's last message. */
+  long endOffset() {
+    return bounds().endOffset();
+  }
+
   MessageGroups messageGroups() {
     return messageGroups;
   }

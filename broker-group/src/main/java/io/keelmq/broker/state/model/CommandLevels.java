@@ -193,13 +193,15 @@ public final class CommandLevels {
       return Feature.FAILED_ATTEMPTS.level();
     }
     boolean usesFilters = command.getJudgedUpTo() != 0;
+    boolean usesNames = false;
     for (GrantLeases.Grant grant : command.getGrantsList()) {
-      if (grant.getFromNames()) {
-        return Feature.LITE_TOPICS.level();
+      if (grant.getNextMessages() != 0) {
+        return Feature.EARLY_GRANTS.level();
       }
+      usesNames |= grant.getFromNames();
       usesFilters |= grant.getWaitsCount() > 0;
     }
-    return levelIf(usesFilters, Feature.GROUP_FILTERS);
+    return usesNames ? Feature.LITE_TOPICS.level() : levelIf(usesFilters, Feature.GROUP_FILTERS);
   }
 
   private static int settle(SettleLeases command) {

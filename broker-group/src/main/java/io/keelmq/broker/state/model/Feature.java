@@ -172,7 +172,10 @@ public enum Feature {
   BROKER_PRODUCERS(7),
 
   /** The clients of a namespace stay with their topic when a topic is created or deleted. */
-  NAMESPACE_BINDINGS(7);
+  NAMESPACE_BINDINGS(7),
+
+  /** A grant can lease the next messages of a queue without naming them, in their own entry. */
+  EARLY_GRANTS(7);
 
   private final int level;
 

@@ -429,7 +429,17 @@ class ProposerTest {
   }
 
   @Test
-  void onlyLargeSettlementsWaitForOtherCommands() {
+  void aSmallSettlementWaitsForOtherCommandsOnlyIfItsCallerAllowsIt() {
+    var allowed =
+        new Proposal(
+            Optional.empty(),
+            settlement(1).command(),
+            List.of(),
+            outcomes::add,
+            OptionalLong.empty(),
+            /* mayWait= */ true);
+
+    assertTrue(new PendingCommand(allowed).mayWait());
     assertTrue(new PendingCommand(settlement(PendingCommand.LARGE_SETTLEMENT)).mayWait());
     assertFalse(new PendingCommand(settlement(PendingCommand.LARGE_SETTLEMENT - 1)).mayWait());
   }

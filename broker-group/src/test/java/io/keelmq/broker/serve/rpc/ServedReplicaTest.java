@@ -6,15 +6,24 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.grpc.StatusRuntimeException;
+import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ReadPoint;
+import io.keelmq.broker.Replica;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ListTopicsRequest;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
+import io.keelmq.v1.log.LogCommand;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,6 +65,35 @@ class ServedReplicaTest {
     cluster.group.raisedTo(LevelRange.SERVED);
 
     assertEquals(0, cluster.await(sent).getOffset());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void grantsAreProposedInOneCallWithTheirSendAndAloneIfThatIsMalformed(boolean isMalformed) {
+    var send = new Proposal(Optional.empty(), LogCommand.getDefaultInstance(), List.of(), o -> {});
+    var grant = new Proposal(Optional.empty(), TestCommands.advanceTime(), List.of(), o -> {});
+    var calls = new ArrayList<Object>();
+    InvocationHandler proposer =
+        (self, method, arguments) -> {
+          if (isMalformed && ((List<?>) arguments[0]).contains(send)) {
+            throw new IllegalArgumentException("malformed");
+          }
+          return calls.add(arguments[0]);
+        };
+    var replica =
+        (Replica)
+            Proxy.newProxyInstance(
+                Replica.class.getClassLoader(), new Class<?>[] {Replica.class}, proposer);
+    var served = new ServedReplica(replica, cluster.context(0).port());
+    served.addGrantsFrom(proposals -> List.of(grant));
+
+    if (isMalformed) {
+      assertThrows(IllegalArgumentException.class, () -> served.propose(send));
+    } else {
+      served.propose(send);
+    }
+
+    assertEquals(List.of(isMalformed ? List.of(grant) : List.of(send, grant)), calls);
   }
 
   @ParameterizedTest

@@ -241,6 +241,11 @@ public final class ScriptedGroup {
         .count();
   }
 
+  /** The same for the proposals that may wait for another one. */
+  public long queuedThatMayWait() {
+    return raft.uncommitted().stream().filter(entry -> entry.proposal().mayWait()).count();
+  }
+
   /** The highest number of proposals that were queued together. */
   public int mostQueued() {
     return mostQueued;

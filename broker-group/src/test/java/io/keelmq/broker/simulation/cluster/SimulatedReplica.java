@@ -116,7 +116,14 @@ final class SimulatedReplica implements Replica {
   /** Takes a proposal without the checks of a leader. */
   void append(Proposal proposal) {
     LogCommand command = tampering.command(proposal.command());
-    var taken = new Proposal(proposal.origin(), command, proposal.records(), proposal.done());
+    var taken =
+        new Proposal(
+            proposal.origin(),
+            command,
+            proposal.records(),
+            proposal.done(),
+            proposal.term(),
+            proposal.mayWait());
     open.add(taken);
     group.append(leadership.term(), taken);
   }

@@ -828,6 +828,10 @@ public final class TestCommands {
         .build();
   }
 
+  public static GrantLeases.Grant nextMessages(int messages) {
+    return GrantLeases.Grant.newBuilder().setNextMessages(messages).build();
+  }
+
   public static GrantLeases.Grant fromNames(List<Candidates> candidates) {
     return GrantLeases.Grant.newBuilder().setFromNames(true).addAllCandidates(candidates).build();
   }

@@ -65,6 +65,8 @@ record PoppedGroup(
             PopChecks.KINDS.get(request.getKind()),
             request.getDelayMillis(),
             /* lenient= */ true,
+            // Only push consumers pop, and they send acknowledgements asynchronously.
+            /* inBackground= */ true,
             results -> results.stream().allMatch(result -> result.handle().isPresent()));
     return done -> settling.run(answer -> done.accept(settled(answer)));
   }
