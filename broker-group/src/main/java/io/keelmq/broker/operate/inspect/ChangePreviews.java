@@ -13,7 +13,6 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.ReadFrom;
-import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.SeekEffect;
 import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.TopicActivity;
@@ -49,7 +48,7 @@ final class ChangePreviews {
 
   static Optional<RpcError> check(SeekOffsetsRequest request) {
     return RequestChecks.consumerGroup(request.getConsumerGroup())
-        .or(() -> RequestChecks.read(asRead(request)));
+        .or(() -> RequestChecks.read(ReadStarts.asRead(request)));
   }
 
   static TopicLoss of(
@@ -152,7 +151,7 @@ final class ChangePreviews {
       throws ReadStarts.InvalidRequest {
     Topic topic = ReadStarts.topic(state, request.getTopic());
     var targets = new HashMap<Integer, Long>();
-    ReadStarts.of(state, topic, asRead(request))
+    ReadStarts.of(state, topic, ReadStarts.asRead(request))
         .forEach(start -> targets.put(start.queue(), start.start()));
     long repeated = 0;
     long skipped = 0;
@@ -179,17 +178,5 @@ final class ChangePreviews {
         .setSkippedMessages(skipped)
         .putAllOffsets(targets)
         .build();
-  }
-
-  private static ReadRequest asRead(SeekOffsetsRequest request) {
-    var read = ReadRequest.newBuilder().setTopic(request.getTopic()).setFrom(request.getFrom());
-    request
-        .getTargetsList()
-        .forEach(
-            target ->
-                read.addQueuesBuilder()
-                    .setQueue(target.getQueue())
-                    .setFrom(target.hasFrom() ? target.getFrom() : request.getFrom()));
-    return read.build();
   }
 }

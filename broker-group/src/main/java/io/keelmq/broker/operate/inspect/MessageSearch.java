@@ -88,7 +88,8 @@ final class MessageSearch {
     this.request = request;
     this.isLate = isLate;
     this.topic = ReadStarts.topic(state, request.getTopic());
-    ReadStarts.require(new BaselineCheck(context, request.getBaseline(), topic.name(), ""));
+    ReadStarts.require(
+        new BaselineCheck(context, request.getBaseline(), topic.name(), "").refusal());
     this.terms = new SearchTerms(request);
     this.max = request.getMax() == 0 ? DEFAULT_MAX : request.getMax();
     this.index = terms.name().hasRemaining() && !request.getBackward() ? index : Optional.empty();

@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.access;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
@@ -17,10 +16,7 @@ import io.keelmq.v1.ChangeAccessResponse;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Quota;
 import io.keelmq.v1.User;
-import io.keelmq.v1.log.LogCommand;
 import java.util.Comparator;
-import java.util.List;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
@@ -86,7 +82,11 @@ public final class AccessCalls {
     try {
       new AccessPlan(accounts, state)
           .command(request)
-          .ifPresentOrElse(command -> propose(origin, command, done), () -> done.accept(DONE));
+          .ifPresentOrElse(
+              command ->
+                  context.propose(
+                      request.getOrigin(), command, outcome -> done.accept(answer(outcome))),
+              () -> done.accept(DONE));
     } catch (AccessPlan.InvalidRequest invalid) {
       // The repeat of a deletion finds nothing to delete.
       done.accept(
@@ -94,15 +94,6 @@ public final class AccessCalls {
               ? DONE
               : new Answer.Refused<>(new RpcError(invalid.code, invalid.getMessage())));
     }
-  }
-
-  private void propose(
-      CommandOrigin origin, LogCommand command, Consumer<Answer<ChangeAccessResponse>> done) {
-    context
-        .replica()
-        .propose(
-            new Proposal(
-                Optional.of(origin), command, List.of(), outcome -> done.accept(answer(outcome))));
   }
 
   private static Answer<ChangeAccessResponse> answer(ProposalOutcome outcome) {

@@ -1,15 +1,14 @@
 package io.keelmq.broker.serve.admin;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.catalogue.ConsumerGroupKinds;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.rpc.BaselineCheck;
-import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -24,11 +23,11 @@ import io.keelmq.v1.CommitOffsetsRequest;
 import io.keelmq.v1.CommitOffsetsResponse;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.CreateConsumerGroupRequest;
 import io.keelmq.v1.GetOffsetsResponse;
 import io.keelmq.v1.Origin;
 import io.keelmq.v1.PauseConsumerGroupRequest;
 import io.keelmq.v1.QueueOffset;
-import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.log.AlterConsumerGroup;
 import io.keelmq.v1.log.CommitOffsets;
@@ -36,11 +35,9 @@ import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.LogQueueOffset;
 import io.keelmq.v1.log.PauseConsumerGroup;
 import io.keelmq.v1.log.SeekOffsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -69,51 +66,24 @@ public final class AdminChanges {
         : Origin.newBuilder().setId(originId).setSequence(sequence.incrementAndGet()).build();
   }
 
-  /** Proposes one command and converts its reply. */
-  public <R> LeaderCall.AtLeader<R> propose(
-      Origin origin, LogCommand command, Function<Reply, Optional<R>> response) {
-    return propose(Optional.of(origin), command, response);
-  }
-
   /**
+   * Proposes one command and converts its reply.
+   *
    * @param origin absent if the state machine recognizes repeats of the command without it
    */
-  public <R> LeaderCall.AtLeader<R> propose(
-      Optional<Origin> origin, LogCommand command, Function<Reply, Optional<R>> response) {
-    return propose(context, origin, command, response);
-  }
-
-  /** The same in any broker group, for a caller that has its origin. */
-  public static <R> LeaderCall.AtLeader<R> propose(
+  public static <R> AtLeader<R> propose(
       ServerContext group,
       Optional<Origin> origin,
       LogCommand command,
       Function<Reply, Optional<R>> response) {
-    return done ->
-        group
-            .replica()
-            .propose(
-                new Proposal(
-                    origin.map(name -> new CommandOrigin(name.getId(), name.getSequence())),
-                    command,
-                    List.of(),
-                    outcome ->
-                        done.accept(LeaderCall.answer(outcome, reply -> map(reply, response)))));
-  }
-
-  private <R> void propose(
-      Optional<Origin> origin,
-      LogCommand command,
-      Function<Reply, Optional<R>> response,
-      Consumer<LeaderCall.Answer<R>> done) {
-    propose(context, origin, command, response).run(done);
-  }
-
-  private static <R> LeaderCall.Answer<R> map(Reply reply, Function<Reply, Optional<R>> response) {
-    Optional<R> mapped = response.apply(reply);
-    return mapped.isPresent()
-        ? new LeaderCall.Answer.Final<>(mapped.get())
-        : new LeaderCall.Answer.Refused<>(ReplyMapper.unexpected(reply));
+    return group
+        .propose(origin.orElse(Origin.getDefaultInstance()), command)
+        .map(
+            reply ->
+                response
+                    .apply(reply)
+                    .<Answer<R>>map(Answer.Final::new)
+                    .orElseGet(() -> new Answer.Refused<>(ReplyMapper.unexpected(reply))));
   }
 
   /** Returns what is wrong with a group's filter retention time, if anything is. */
@@ -138,35 +108,26 @@ public final class AdminChanges {
    * Creates a group. If it exists with the same settings, only its filter retention time may
    * change.
    */
-  LeaderCall.AtLeader<ConsumerGroup> createGroup(Origin origin, ConsumerGroup wanted) {
+  AtLeader<ConsumerGroup> createGroup(CreateConsumerGroupRequest request) {
+    ConsumerGroup wanted = request.getConsumerGroup();
     ConsumerGroupSettings settings = ReplyMapper.settings(wanted);
     String name = wanted.getConsumerGroup();
-    return done ->
-        propose(
-            Optional.of(origin),
-            Commands.of(settings.toProto(name)),
-            reply -> made(reply, name, settings),
-            made -> {
-              boolean alters =
-                  made instanceof LeaderCall.Answer.Final<ConsumerGroup> group
-                      && wanted.hasFilterKeepMillis()
-                      && group.response().getFilterKeepMillis() != wanted.getFilterKeepMillis();
-              if (alters) {
-                propose(
-                    Optional.empty(),
-                    Commands.of(
-                        AlterConsumerGroup.newBuilder()
-                            .setConsumerGroup(name)
-                            .setFilterKeepMillis(wanted.getFilterKeepMillis())),
-                    reply -> made(reply, name, settings),
-                    done);
-              } else {
-                done.accept(made);
-              }
-            });
+    var alter =
+        AlterConsumerGroup.newBuilder()
+            .setConsumerGroup(name)
+            .setFilterKeepMillis(wanted.getFilterKeepMillis());
+    return context
+        .change(
+            request.getOrigin(), Commands.of(settings.toProto(name)), () -> made(name, settings))
+        .then(
+            made ->
+                wanted.hasFilterKeepMillis()
+                        && made.getFilterKeepMillis() != wanted.getFilterKeepMillis()
+                    ? context.change(Commands.of(alter), () -> made(name, settings))
+                    : done -> done.accept(new Answer.Final<>(made)));
   }
 
-  LeaderCall.AtLeader<ConsumerGroup> alterGroup(Origin origin, AlterConsumerGroupRequest request) {
+  AtLeader<ConsumerGroup> alterGroup(AlterConsumerGroupRequest request) {
     String name = request.getConsumerGroup();
     var alter =
         AlterConsumerGroup.newBuilder()
@@ -181,26 +142,25 @@ public final class AdminChanges {
     if (request.hasLite()) {
       alter.setLite(LiteBinding.of(request.getLite()).toProto());
     }
-    return propose(
-        origin,
+    return context.change(
+        request.getOrigin(),
         Commands.of(alter),
-        reply ->
-            made(reply, name, ConsumerGroupSettings.of(ConsumptionKind.LEASE).with(alter.build())));
+        () -> made(name, ConsumerGroupSettings.of(ConsumptionKind.LEASE).with(alter.build())));
   }
 
-  LeaderCall.AtLeader<ConsumerGroup> pauseGroup(PauseConsumerGroupRequest request) {
+  AtLeader<ConsumerGroup> pauseGroup(PauseConsumerGroupRequest request) {
     String name = request.getConsumerGroup();
     boolean ofUpdate =
         request.getOfUpdate()
             && context.replica().state().features().allows(Feature.PAUSES_OF_UPDATES);
-    return propose(
+    return context.change(
         request.getOrigin(),
         Commands.of(
             PauseConsumerGroup.newBuilder()
                 .setConsumerGroup(name)
                 .setPaused(!request.getResume())
                 .setOfUpdate(ofUpdate)),
-        reply -> made(reply, name, ConsumerGroupSettings.of(ConsumptionKind.LEASE)));
+        () -> made(name, ConsumerGroupSettings.of(ConsumptionKind.LEASE)));
   }
 
   /** Returns what is wrong with the settings to which a group is converted, if anything is. */
@@ -233,106 +193,68 @@ public final class AdminChanges {
   }
 
   /** Returns the group as stored: its kind may have been set by its first consumer. */
-  private Optional<ConsumerGroup> made(Reply reply, String name, ConsumerGroupSettings settings) {
-    return reply instanceof Reply.Done
-        ? Optional.of(
-            context
-                .replica()
-                .state()
-                .consumerGroup(name)
-                .map(ReplyMapper::group)
-                .orElseGet(() -> ReplyMapper.group(name, settings)))
-        : Optional.empty();
+  private ConsumerGroup made(String name, ConsumerGroupSettings settings) {
+    return context
+        .replica()
+        .state()
+        .consumerGroup(name)
+        .map(ReplyMapper::group)
+        .orElseGet(() -> ReplyMapper.group(name, settings));
   }
 
-  LeaderCall.AtLeader<CommitOffsetsResponse> commit(Origin origin, CommitOffsetsRequest request) {
-    LeaderCall.AtLeader<CommitOffsetsResponse> commit =
-        propose(
-            origin,
-            Commands.of(
-                CommitOffsets.newBuilder()
-                    .setConsumerGroup(request.getConsumerGroup())
-                    .setTopic(request.getTopic())
-                    .setEpoch(request.getEpoch())
-                    .addAllOffsets(
-                        request.getOffsetsList().stream()
-                            .map(
-                                to ->
-                                    LogQueueOffset.newBuilder()
-                                        .setQueue(to.getQueue())
-                                        .setOffset(to.getOffset())
-                                        .build())
-                            .toList())),
-            CatalogueChanges.done(CommitOffsetsResponse.getDefaultInstance()));
-    return done ->
-        new ConsumerGroupKinds(context)
-            .check(
-                request.getConsumerGroup(),
-                request.getTopic(),
-                ConsumptionKind.OFFSET,
-                conflict ->
-                    conflict.ifPresentOrElse(
-                        rejected ->
-                            done.accept(
-                                new LeaderCall.Answer.Refused<>(ReplyMapper.refusal(rejected))),
-                        () -> commit.run(done)));
+  AtLeader<CommitOffsetsResponse> commit(CommitOffsetsRequest request) {
+    var commit =
+        CommitOffsets.newBuilder()
+            .setConsumerGroup(request.getConsumerGroup())
+            .setTopic(request.getTopic())
+            .setEpoch(request.getEpoch())
+            .addAllOffsets(logged(request.getOffsetsList()));
+    return new ConsumerGroupKinds(context)
+        .ifOfKindOffset(
+            request.getConsumerGroup(),
+            request.getTopic(),
+            context.change(
+                request.getOrigin(),
+                Commands.of(commit),
+                CommitOffsetsResponse::getDefaultInstance));
+  }
+
+  static List<LogQueueOffset> logged(List<QueueOffset> offsets) {
+    return offsets.stream()
+        .map(
+            to ->
+                LogQueueOffset.newBuilder()
+                    .setQueue(to.getQueue())
+                    .setOffset(to.getOffset())
+                    .build())
+        .toList();
   }
 
   /** Converts the targets to offsets on the leader, and moves the group there. */
-  LeaderCall.AtLeader<GetOffsetsResponse> seek(SeekOffsetsRequest request) {
-    return context.atReadPoint(done -> seekNow(request, done));
+  AtLeader<GetOffsetsResponse> seek(SeekOffsetsRequest request) {
+    return PlannedChange.of(context, state -> seek(state, request));
   }
 
-  private void seekNow(
-      SeekOffsetsRequest request, Consumer<LeaderCall.Answer<GetOffsetsResponse>> done) {
-    StateView state = context.replica().state();
-    Topic topic;
-    List<ReadStarts.Start> starts;
-    try {
-      topic = ReadStarts.topic(state, request.getTopic());
-      starts = ReadStarts.of(state, topic, asRead(request));
-    } catch (ReadStarts.InvalidRequest invalid) {
-      done.accept(new LeaderCall.Answer.Refused<>(invalid.why()));
-      return;
-    }
-    var offsets = new ArrayList<LogQueueOffset>();
-    starts.forEach(
-        start ->
-            offsets.add(
-                LogQueueOffset.newBuilder()
-                    .setQueue(start.queue())
-                    .setOffset(start.start())
-                    .build()));
-    new BaselineCheck(
+  private AtLeader<GetOffsetsResponse> seek(StateView state, SeekOffsetsRequest request)
+      throws ReadStarts.InvalidRequest {
+    Topic topic = ReadStarts.topic(state, request.getTopic());
+    List<QueueOffset> offsets =
+        ReadStarts.of(state, topic, ReadStarts.asRead(request)).stream()
+            .map(start -> offset(start.queue(), start.start()))
+            .toList();
+    var seek =
+        SeekOffsets.newBuilder()
+            .setConsumerGroup(request.getConsumerGroup())
+            .setTopic(request.getTopic())
+            .addAllOffsets(logged(offsets));
+    return new BaselineCheck(
             context, request.getBaseline(), request.getTopic(), request.getConsumerGroup())
-        .propose(
-            Commands.of(
-                SeekOffsets.newBuilder()
-                    .setConsumerGroup(request.getConsumerGroup())
-                    .setTopic(request.getTopic())
-                    .addAllOffsets(offsets)),
-            seek ->
-                propose(
-                    request.getOrigin(),
-                    seek,
-                    reply ->
-                        reply instanceof Reply.Epoch epoch
-                            ? Optional.of(moved(state, request, topic, epoch.epoch(), offsets))
-                            : Optional.empty()))
-        .run(done);
-  }
-
-  /** Converts seek targets to the start positions of a read. */
-  static ReadRequest asRead(SeekOffsetsRequest request) {
-    var read = ReadRequest.newBuilder().setTopic(request.getTopic()).setFrom(request.getFrom());
-    for (var target : request.getTargetsList()) {
-      var start = ReadRequest.QueueStart.newBuilder().setQueue(target.getQueue());
-      if (target.hasFrom()) {
-        start.setFrom(target.getFrom());
-      }
-      read.addQueues(start);
-    }
-    return read.build();
+        .propose(Commands.of(seek), command -> context.propose(request.getOrigin(), command))
+        .map(
+            reply ->
+                reply instanceof Reply.Epoch epoch
+                    ? new Answer.Final<>(moved(state, request, topic, epoch.epoch(), offsets))
+                    : new Answer.Refused<>(ReplyMapper.unexpected(reply)));
   }
 
   private static GetOffsetsResponse moved(
@@ -340,7 +262,7 @@ public final class AdminChanges {
       SeekOffsetsRequest request,
       Topic topic,
       long epoch,
-      List<LogQueueOffset> wanted) {
+      List<QueueOffset> wanted) {
     var response = GetOffsetsResponse.newBuilder().setEpoch(epoch);
     if (state.epoch(request.getConsumerGroup(), topic.id()) == epoch) {
       // The stored offsets, not the requested ones: a repeated call may have looked up others.
@@ -350,7 +272,7 @@ public final class AdminChanges {
         }
       }
     } else {
-      wanted.forEach(to -> response.addOffsets(offset(to.getQueue(), to.getOffset())));
+      response.addAllOffsets(wanted);
     }
     return response.build();
   }

@@ -1,5 +1,7 @@
 package io.keelmq.broker.serve.admin;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
@@ -7,10 +9,15 @@ import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.serve.access.AccessCalls;
+import io.keelmq.broker.serve.catalogue.BrokerGroupList;
 import io.keelmq.broker.serve.catalogue.ConsumerGroupConversion;
+import io.keelmq.broker.serve.catalogue.ConsumerRemovals;
 import io.keelmq.broker.serve.catalogue.SharedLimits;
+import io.keelmq.broker.serve.catalogue.TopicPlacer;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.serve.rpc.RequestChecks;
@@ -111,32 +118,15 @@ import io.keelmq.v1.TransferLeadershipRequest;
 import io.keelmq.v1.TransferLeadershipResponse;
 import io.keelmq.v1.UnsubscribeRequest;
 import io.keelmq.v1.UnsubscribeResponse;
-import io.keelmq.v1.log.AnnounceReplica;
 import io.keelmq.v1.log.BindNamespace;
 import io.keelmq.v1.log.ConfirmTime;
-import io.keelmq.v1.log.DemoteReplica;
-import io.keelmq.v1.log.LimitValue;
-import io.keelmq.v1.log.PromoteReplica;
-import io.keelmq.v1.log.RetireReplica;
-import io.keelmq.v1.log.SetLimits;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Function;
 
 /** {@code keelmq.v1.Admin} of one replica. Thread-safe; calls run on the call executor. */
 public final class AdminService extends AdminGrpc.AdminImplBase {
-
-  private static final Logger LOG = LoggerFactory.getLogger(AdminService.class);
-
-  /** An operation on this replica alone. */
-  @FunctionalInterface
-  private interface Step<R> {
-    R take() throws ReplicaControl.Refused;
-  }
 
   /** A query that fails if it is not valid for the current state. */
   @FunctionalInterface
@@ -149,6 +139,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private final ReplicaControl control;
   private final AdminChanges changes;
   private final CatalogueChanges catalogue;
+  private final TopicPlacer placer;
+  private final BrokerGroupList brokerGroups;
   private final MembershipCalls membershipCalls;
   private final OwnStatus ownStatus;
   private final SharedLimits limits;
@@ -170,7 +162,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     this.identity = identity;
     this.control = control;
     this.changes = changes;
-    this.catalogue = new CatalogueChanges(context, changes);
+    this.catalogue = new CatalogueChanges(context);
+    this.placer = new TopicPlacer(context);
+    this.brokerGroups = new BrokerGroupList(context);
     this.membershipCalls = new MembershipCalls(control.membership());
     this.ownStatus = new OwnStatus(identity, context.replica(), control);
     this.limits = new SharedLimits(context);
@@ -184,13 +178,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void createTopic(CreateTopicRequest request, StreamObserver<Topic> caller) {
     Topic topic = request.getTopic();
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         RequestChecks.newTopic(topic).or(catalogue::checkIsFirst),
         AdminGrpc.getCreateTopicMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () -> catalogue.create(origin, request));
+        request,
+        catalogue::create);
   }
 
   @Override
@@ -208,27 +201,25 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     if (refusal.isEmpty() && request.hasRetentionBytes()) {
       refusal = RequestChecks.retentionBytes(request.getRetentionBytes());
     }
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         refusal
             .or(() -> RequestChecks.deduplication(request.getDeduplication()))
             .or(() -> catalogue.checkDecides(request.getTopic())),
         AdminGrpc.getAlterTopicMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () -> catalogue.alter(origin, request));
+        request,
+        catalogue::alter);
   }
 
   @Override
   public void deleteTopic(DeleteTopicRequest request, StreamObserver<DeleteTopicResponse> caller) {
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         RequestChecks.topic(request.getTopic())
             .or(() -> catalogue.checkDecides(request.getTopic())),
         AdminGrpc.getDeleteTopicMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () -> catalogue.delete(origin, request));
+        request,
+        catalogue::delete);
   }
 
   @Override
@@ -238,7 +229,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         RequestChecks.topic(request.getTopic()),
         AdminGrpc.getPurgeQueueMethod(),
         request,
-        () -> new QueueCleaning(context).purge(request));
+        new QueueCleaning(context)::purge);
   }
 
   @Override
@@ -249,7 +240,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         QueueCleaning.check(request),
         AdminGrpc.getFinishDeadLettersMethod(),
         request,
-        () -> new QueueCleaning(context).finish(request));
+        new QueueCleaning(context)::finish);
   }
 
   @Override
@@ -262,7 +253,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             .or(() -> context.checkWhole(request.getTopic())),
         AdminGrpc.getImportOffsetsMethod(),
         request,
-        () -> new ImportChanges(context).offsets(request));
+        new ImportChanges(context)::offsets);
   }
 
   @Override
@@ -275,42 +266,38 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             .or(() -> context.checkWhole(request.getTopic())),
         AdminGrpc.getImportRetriesMethod(),
         request,
-        () -> new ImportChanges(context).retries(request));
+        new ImportChanges(context)::retries);
   }
 
   @Override
   public void pauseConsumerGroup(
       PauseConsumerGroupRequest request, StreamObserver<ConsumerGroup> caller) {
-    PauseConsumerGroupRequest named =
-        request.toBuilder().setOrigin(changes.name(request.getOrigin())).build();
     change(
         caller,
         RequestChecks.consumerGroup(request.getConsumerGroup()).or(catalogue::checkIsFirst),
         AdminGrpc.getPauseConsumerGroupMethod(),
-        named,
-        () -> catalogue.pause(named));
+        request,
+        named -> placer.everywhere(changes.pauseGroup(named)));
   }
 
   @Override
   public void releaseNamespace(
       ReleaseNamespaceRequest request, StreamObserver<ReleaseNamespaceResponse> caller) {
-    ReleaseNamespaceRequest named =
-        request.toBuilder().setOrigin(changes.name(request.getOrigin())).build();
     change(
         caller,
         RequestChecks.topic(request.getTopic())
             .or(() -> RequestChecks.topic(request.getNamespace() + "%" + request.getTopic()))
             .or(catalogue::checkIsFirst),
         AdminGrpc.getReleaseNamespaceMethod(),
-        named,
-        () ->
-            changes.propose(
+        request,
+        named ->
+            context.change(
                 named.getOrigin(),
                 Commands.of(
                     BindNamespace.newBuilder()
                         .setTopic(named.getTopic())
                         .setNamespace(named.getNamespace())),
-                reply -> Optional.of(ReleaseNamespaceResponse.getDefaultInstance())));
+                ReleaseNamespaceResponse::getDefaultInstance));
   }
 
   @Override
@@ -338,7 +325,6 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   public void createConsumerGroup(
       CreateConsumerGroupRequest request, StreamObserver<ConsumerGroup> caller) {
     ConsumerGroup group = request.getConsumerGroup();
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         RequestChecks.consumerGroup(group.getConsumerGroup())
@@ -352,14 +338,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             .or(() -> AdminChanges.checkRetryDelays(group.getRetryDelaysMillisCount()))
             .or(catalogue::checkIsFirst),
         AdminGrpc.getCreateConsumerGroupMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () -> catalogue.create(origin, group));
+        request,
+        named -> placer.everywhere(changes.createGroup(named)));
   }
 
   @Override
   public void alterConsumerGroup(
       AlterConsumerGroupRequest request, StreamObserver<ConsumerGroup> caller) {
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         RequestChecks.consumerGroup(request.getConsumerGroup())
@@ -371,20 +356,19 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                         : Optional.empty())
             .or(catalogue::checkIsFirst),
         AdminGrpc.getAlterConsumerGroupMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () -> catalogue.alter(origin, request));
+        request,
+        named -> placer.everywhere(changes.alterGroup(named)));
   }
 
   @Override
   public void deleteConsumerGroup(
       DeleteConsumerGroupRequest request, StreamObserver<DeleteConsumerGroupResponse> caller) {
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         RequestChecks.consumerGroup(request.getConsumerGroup()).or(catalogue::checkIsFirst),
         AdminGrpc.getDeleteConsumerGroupMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () -> catalogue.delete(origin, request));
+        request,
+        catalogue::delete);
   }
 
   @Override
@@ -394,13 +378,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         groupAndTopic(request.getConsumerGroup(), request.getTopic()).or(catalogue::checkIsFirst),
         AdminGrpc.getUnsubscribeMethod(),
         request,
-        () -> catalogue.unsubscribe(request));
+        new ConsumerRemovals(context)::unsubscribe);
   }
 
   @Override
   public void convertConsumerGroup(
       ConvertConsumerGroupRequest request, StreamObserver<ConsumerGroup> caller) {
-    var named = request.toBuilder().setOrigin(changes.name(request.getOrigin())).build();
     ConsumerGroup group = request.getConsumerGroup();
     change(
         caller,
@@ -408,8 +391,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
             .or(() -> AdminChanges.checkConversion(group))
             .or(catalogue::checkIsFirst),
         AdminGrpc.getConvertConsumerGroupMethod(),
-        named,
-        () -> new ConsumerGroupConversion(context).convert(named));
+        request,
+        new ConsumerGroupConversion(context)::convert);
   }
 
   @Override
@@ -429,32 +412,28 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           ConsumerGroupDescription part =
               AdminQueries.consumerGroup(state, request.getConsumerGroup());
           if (!namesGroup) {
-            requireWhole(part.getQueuesList().stream().map(QueueProgress::getTopic));
+            ReadStarts.require(
+                part.getQueuesList().stream()
+                    .map(QueueProgress::getTopic)
+                    .distinct()
+                    .flatMap(topic -> context.checkWholeAnswer(topic).stream())
+                    .findFirst());
           }
           return part;
         });
   }
 
-  private void requireWhole(Stream<String> topics) throws ReadStarts.InvalidRequest {
-    Optional<RpcError> refusal =
-        topics.distinct().flatMap(topic -> context.checkWholeAnswer(topic).stream()).findFirst();
-    if (refusal.isPresent()) {
-      throw new ReadStarts.InvalidRequest(refusal.get().code(), refusal.get().message());
-    }
-  }
-
   @Override
   public void commitOffsets(
       CommitOffsetsRequest request, StreamObserver<CommitOffsetsResponse> caller) {
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         groupAndTopic(request.getConsumerGroup(), request.getTopic())
             .or(() -> RequestChecks.offsets(request.getOffsetsList()))
             .or(() -> context.checkWhole(request.getTopic())),
         AdminGrpc.getCommitOffsetsMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () -> changes.commit(origin, request));
+        request,
+        changes::commit);
   }
 
   @Override
@@ -472,16 +451,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void seekOffsets(SeekOffsetsRequest request, StreamObserver<GetOffsetsResponse> caller) {
-    SeekOffsetsRequest named =
-        request.toBuilder().setOrigin(changes.name(request.getOrigin())).build();
     change(
         caller,
         groupAndTopic(request.getConsumerGroup(), request.getTopic())
-            .or(() -> RequestChecks.read(AdminChanges.asRead(request)))
+            .or(() -> RequestChecks.read(ReadStarts.asRead(request)))
             .or(() -> context.checkWhole(request.getTopic())),
         AdminGrpc.getSeekOffsetsMethod(),
-        named,
-        () -> changes.seek(named));
+        request,
+        changes::seek);
   }
 
   private static Optional<RpcError> groupAndTopic(String consumerGroup, String topic) {
@@ -496,7 +473,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         LiteSync.check(request).or(catalogue::checkIsFirst),
         AdminGrpc.getSyncLiteNamesMethod(),
         request,
-        () -> new LiteSync(context, request));
+        same -> new LiteSync(context, request));
   }
 
   @Override
@@ -510,11 +487,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void listHeld(ListHeldRequest request, StreamObserver<ListHeldResponse> caller) {
-    Observers.calm(caller);
     afterReadPoint(
-        caller,
-        RequestChecks.listHeld(request),
-        point -> heldListing.answer(request, point, caller));
+        caller, RequestChecks.listHeld(request), () -> heldListing.answer(request, caller));
   }
 
   @Override
@@ -535,8 +509,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         why -> caller.onError(context.refuse(why)));
   }
 
-  private void transfer(
-      Optional<String> node, Consumer<LeaderCall.Answer<TransferLeadershipResponse>> done) {
+  private void transfer(Optional<String> node, Consumer<Answer<TransferLeadershipResponse>> done) {
     control
         .transferLeadership(node)
         .whenComplete((now, failure) -> done.accept(ReplicaCalls.transferred(node, now, failure)));
@@ -549,79 +522,50 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         MembershipCalls.check(request),
         AdminGrpc.getJoinReplicaMethod(),
         request,
-        () -> membershipCalls.join(request));
+        membershipCalls::join);
   }
 
   @Override
   public void addReplica(AddReplicaRequest request, StreamObserver<AddReplicaResponse> caller) {
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         MembershipCalls.check(request),
         AdminGrpc.getAddReplicaMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () ->
-            membershipCalls.change(
-                origin,
-                Commands.of(
-                    AnnounceReplica.newBuilder()
-                        .setNode(request.getNode())
-                        .setRaftAddress(request.getRaftAddress())
-                        .setClientAddress(request.getClientAddress())
-                        .setStaysLearner(request.getAsLearner())),
-                false,
-                AddReplicaResponse.getDefaultInstance()));
+        request,
+        membershipCalls::add);
   }
 
   @Override
   public void removeReplica(
       RemoveReplicaRequest request, StreamObserver<RemoveReplicaResponse> caller) {
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         MembershipCalls.node(request.getNode()),
         AdminGrpc.getRemoveReplicaMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () ->
-            membershipCalls.change(
-                origin,
-                Commands.of(RetireReplica.newBuilder().setNode(request.getNode())),
-                request.getForce(),
-                RemoveReplicaResponse.getDefaultInstance()));
+        request,
+        membershipCalls::remove);
   }
 
   @Override
   public void promoteReplica(
       PromoteReplicaRequest request, StreamObserver<PromoteReplicaResponse> caller) {
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         MembershipCalls.node(request.getNode()),
         AdminGrpc.getPromoteReplicaMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () ->
-            membershipCalls.change(
-                origin,
-                Commands.of(PromoteReplica.newBuilder().setNode(request.getNode())),
-                false,
-                PromoteReplicaResponse.getDefaultInstance()));
+        request,
+        membershipCalls::promote);
   }
 
   @Override
   public void demoteReplica(
       DemoteReplicaRequest request, StreamObserver<DemoteReplicaResponse> caller) {
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         MembershipCalls.node(request.getNode()),
         AdminGrpc.getDemoteReplicaMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () ->
-            membershipCalls.change(
-                origin,
-                Commands.of(DemoteReplica.newBuilder().setNode(request.getNode())),
-                false,
-                DemoteReplicaResponse.getDefaultInstance()));
+        request,
+        membershipCalls::demote);
   }
 
   @Override
@@ -632,7 +576,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         Optional.empty(),
         AdminGrpc.getListReplicasMethod(),
         request,
-        membershipCalls::list);
+        same -> membershipCalls.list());
   }
 
   @Override
@@ -660,40 +604,28 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void confirmTime(ConfirmTimeRequest request, StreamObserver<ConfirmTimeResponse> caller) {
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         Optional.empty(),
         AdminGrpc.getConfirmTimeMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () ->
-            changes.propose(
-                origin,
+        request,
+        named ->
+            context.change(
+                named.getOrigin(),
                 Commands.of(ConfirmTime.getDefaultInstance()),
-                CatalogueChanges.done(ConfirmTimeResponse.getDefaultInstance())));
+                ConfirmTimeResponse::getDefaultInstance));
   }
 
   @Override
   public void setLimit(SetLimitRequest request, StreamObserver<SetLimitResponse> caller) {
-    Origin origin = changes.name(request.getOrigin());
     change(
         caller,
         Capacity.check(request.getName(), request.getValue())
             .map(RpcError::invalid)
             .or(catalogue::checkIsFirst),
         AdminGrpc.getSetLimitMethod(),
-        request.toBuilder().setOrigin(origin).build(),
-        () ->
-            limits.everywhere(
-                changes.propose(
-                    origin,
-                    Commands.of(
-                        SetLimits.newBuilder()
-                            .addLimits(
-                                LimitValue.newBuilder()
-                                    .setName(request.getName())
-                                    .setValue(request.getValue()))),
-                    CatalogueChanges.done(SetLimitResponse.getDefaultInstance()))));
+        request,
+        limits::set);
   }
 
   @Override
@@ -722,7 +654,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void listBrokerGroups(
       ListBrokerGroupsRequest request, StreamObserver<ListBrokerGroupsResponse> caller) {
-    query(caller, catalogue.checkIsFirst(), catalogue::list);
+    query(caller, catalogue.checkIsFirst(), brokerGroups::list);
   }
 
   @Override
@@ -732,7 +664,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         catalogue.checkBrokerGroup(request.getBrokerGroup()),
         AdminGrpc.getAddBrokerGroupMethod(),
         request,
-        () -> catalogue.add(request));
+        same -> brokerGroups.add(request.getBrokerGroup()));
   }
 
   @Override
@@ -743,7 +675,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         catalogue.checkBrokerGroup(request.getBrokerGroup()),
         AdminGrpc.getDrainBrokerGroupMethod(),
         request,
-        () -> catalogue.drain(request));
+        brokerGroups::drain);
   }
 
   @Override
@@ -754,7 +686,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         catalogue.checkBrokerGroup(request.getBrokerGroup()),
         AdminGrpc.getRemoveBrokerGroupMethod(),
         request,
-        () -> catalogue.remove(request));
+        brokerGroups::remove);
   }
 
   @Override
@@ -765,14 +697,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void changeAccess(
       ChangeAccessRequest request, StreamObserver<ChangeAccessResponse> caller) {
-    ChangeAccessRequest named =
-        request.toBuilder().setOrigin(changes.name(request.getOrigin())).build();
     change(
         caller,
         catalogue.checkIsFirst(),
         AdminGrpc.getChangeAccessMethod(),
-        named,
-        () -> access.change(named));
+        request,
+        access::change);
   }
 
   @Override
@@ -802,48 +732,54 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     here(
         caller,
         () -> {
-          replicaCalls.start(request.getClusterId());
+          control.start(request.getClusterId());
           return StartReplicaResponse.getDefaultInstance();
         });
   }
 
   /** Executes a change on the leader, which may be another replica. */
-  private <Q, R> void change(
+  private <Q extends Message, R> void change(
       StreamObserver<R> caller,
       Optional<RpcError> refusal,
       MethodDescriptor<Q, R> method,
       Q request,
-      Supplier<LeaderCall.AtLeader<R>> atLeader) {
+      Function<Q, AtLeader<R>> atLeader) {
     Observers.calm(caller);
     if (refusal.isPresent()) {
       caller.onError(context.refuse(refusal.get()));
       return;
     }
+    Q named = named(request);
     context.call(
         Context.current()
-            .wrap(() -> LeaderCall.start(context, method, request, atLeader.get(), caller)),
+            .wrap(() -> LeaderCall.start(context, method, named, atLeader.apply(named), caller)),
         why -> caller.onError(context.refuse(why)));
+  }
+
+  /** Fills in the origin of a request that has such a field, unless the caller has done so. */
+  @SuppressWarnings("unchecked") // A builder builds its own type.
+  private <Q extends Message> Q named(Q request) {
+    FieldDescriptor origin = request.getDescriptorForType().findFieldByName("origin");
+    return origin == null
+        ? request
+        : (Q)
+            request.toBuilder()
+                .setField(origin, changes.name((Origin) request.getField(origin)))
+                .build();
   }
 
   /**
    * Answers from this replica's state once that includes everything acknowledged before the call.
    */
   private <R> void query(StreamObserver<R> caller, Optional<RpcError> refusal, Query<R> query) {
-    Observers.calm(caller);
-    afterReadPoint(
-        caller,
-        refusal,
-        point ->
-            context.call(
-                () -> answer(caller, point, query), full -> caller.onError(context.refuse(full))));
+    afterReadPoint(caller, refusal, () -> run(caller, () -> query.of(context.replica().state())));
   }
 
   /**
-   * Continues with a read point once this replica has everything acknowledged before the call, or
-   * with the reason why it does not.
+   * Continues once this replica has everything acknowledged before the call, or refuses the call.
    */
-  private void afterReadPoint(
-      StreamObserver<?> caller, Optional<RpcError> refusal, Consumer<ReadPoint> then) {
+  private void afterReadPoint(StreamObserver<?> caller, Optional<RpcError> refusal, Runnable then) {
+    Observers.calm(caller);
     Optional<RpcError> why =
         refusal.or(
             () ->
@@ -853,48 +789,28 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       return;
     }
     Duration wait = WaitBudget.withinDeadline(Context.current(), context.leaderWait());
-    context.replica().readPoint(Math.max(1, wait.toMillis()), then);
-  }
-
-  private <R> void answer(StreamObserver<R> caller, ReadPoint point, Query<R> query) {
-    R response;
-    try {
-      if (point instanceof ReadPoint.NotReached notReached) {
-        caller.onError(
-            context.refuse(
-                RpcError.noLeader("no leader confirmed what is stored: " + notReached.message())));
-        return;
-      }
-      response = query.of(context.replica().state());
-    } catch (ReadStarts.InvalidRequest invalid) {
-      caller.onError(context.refuse(invalid.why()));
-      return;
-    } catch (RuntimeException e) {
-      LOG.error("an admin query failed", e);
-      caller.onError(context.refuse(RpcError.internal(e)));
-      return;
-    }
-    Observers.respond(caller, response);
+    context
+        .replica()
+        .readPoint(
+            Math.max(1, wait.toMillis()),
+            point -> {
+              if (point instanceof ReadPoint.NotReached notReached) {
+                caller.onError(
+                    context.refuse(
+                        RpcError.noLeader(
+                            "no leader confirmed what is stored: " + notReached.message())));
+              } else {
+                then.run();
+              }
+            });
   }
 
   /** Runs an operation on this replica alone. It may block on disk. */
-  private <R> void here(StreamObserver<R> caller, Step<R> step) {
-    Observers.calm(caller);
-    context.call(
-        () -> {
-          R response;
-          try {
-            response = step.take();
-          } catch (ReplicaControl.Refused refused) {
-            caller.onError(context.refuse(ReplicaCalls.refusal(refused)));
-            return;
-          } catch (RuntimeException e) {
-            LOG.error("a call to this replica failed", e);
-            caller.onError(context.refuse(RpcError.internal(e)));
-            return;
-          }
-          Observers.respond(caller, response);
-        },
-        why -> caller.onError(context.refuse(why)));
+  private <R> void here(StreamObserver<R> caller, LocalStep<R> step) {
+    run(Observers.calm(caller), step);
+  }
+
+  private <R> void run(StreamObserver<R> caller, LocalStep<R> step) {
+    context.call(() -> step.answer(context, caller), why -> caller.onError(context.refuse(why)));
   }
 }

@@ -6,6 +6,8 @@ import io.keelmq.broker.serve.catalogue.SharedDeadLetterTopics;
 import io.keelmq.broker.serve.catalogue.TopicPlacer;
 import io.keelmq.broker.serve.rpc.BaselineCheck;
 import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -13,35 +15,24 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
-import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
-import io.keelmq.v1.AddBrokerGroupRequest;
-import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
-import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.Code;
-import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.CreateTopicRequest;
 import io.keelmq.v1.DeleteConsumerGroupRequest;
 import io.keelmq.v1.DeleteConsumerGroupResponse;
 import io.keelmq.v1.DeleteTopicRequest;
 import io.keelmq.v1.DeleteTopicResponse;
-import io.keelmq.v1.DrainBrokerGroupRequest;
-import io.keelmq.v1.ListBrokerGroupsResponse;
 import io.keelmq.v1.Origin;
-import io.keelmq.v1.PauseConsumerGroupRequest;
-import io.keelmq.v1.RemoveBrokerGroupRequest;
 import io.keelmq.v1.Topic;
-import io.keelmq.v1.UnsubscribeRequest;
-import io.keelmq.v1.UnsubscribeResponse;
 import io.keelmq.v1.log.DeleteConsumerGroup;
 import io.keelmq.v1.log.DeleteTopic;
+import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.PutTopic;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Changes of topics, consumer groups and the list of broker groups. The first broker group decides
@@ -52,22 +43,18 @@ final class CatalogueChanges {
   static final int DEFAULT_QUEUES = 4;
 
   private final ServerContext context;
-  private final AdminChanges changes;
   private final TopicPlacer placer;
-  private final BrokerGroupList brokerGroups;
-  private final ConsumerRemovals removals;
   private final SharedDeadLetterTopics deadLetters;
 
   /** The topics outside the catalogue for which a change is running, one for each open call. */
   private final Set<String> changing = ConcurrentHashMap.newKeySet();
 
-  CatalogueChanges(ServerContext context, AdminChanges changes) {
+  CatalogueChanges(ServerContext context) {
     this.context = context;
-    this.changes = changes;
+
     this.placer = new TopicPlacer(context);
-    this.removals = new ConsumerRemovals(context);
+
     this.deadLetters = new SharedDeadLetterTopics(context);
-    this.brokerGroups = new BrokerGroupList(context);
   }
 
   /** Refuses calls that name another broker group. */
@@ -113,18 +100,19 @@ final class CatalogueChanges {
     return topic.startsWith(Names.DEAD_LETTERS);
   }
 
-  LeaderCall.AtLeader<Topic> create(Origin origin, CreateTopicRequest request) {
+  AtLeader<Topic> create(CreateTopicRequest request) {
+    Origin origin = request.getOrigin();
     Topic topic = request.getTopic();
     // The leader decides, because it knows all broker groups.
     return done -> {
       if (holdsDeadLetters(topic.getTopic())) {
         createDeadLetters(origin, topic).run(done);
       } else if (holdsRetries(topic.getTopic())) {
-        refuse(
+        done.accept(
+            new Answer.Refused<>(
                 new RpcError(
                     Code.TOPIC_EXISTS,
-                    "topic " + topic.getTopic() + " holds the retries of a consumer group"))
-            .run(done);
+                    "topic " + topic.getTopic() + " holds the retries of a consumer group")));
       } else if (isLite(request)) {
         createHere(origin, topic.toBuilder().clearQueues().build(), 1).run(done);
       } else if (placer.spreads(request) || isInCatalogue(topic.getTopic())) {
@@ -144,7 +132,7 @@ final class CatalogueChanges {
         && request.getGroupsList().stream().allMatch(context.group()::equals);
   }
 
-  private LeaderCall.AtLeader<Topic> createHere(Origin origin, Topic topic, int defaultQueues) {
+  private AtLeader<Topic> createHere(Origin origin, Topic topic, int defaultQueues) {
     var create =
         PutTopic.newBuilder()
             .setTopic(topic.getTopic())
@@ -163,10 +151,17 @@ final class CatalogueChanges {
     if (topic.getLiteExpiryMillis() != 0) {
       create.setLiteExpiryMillis(topic.getLiteExpiryMillis());
     }
-    return changes.propose(origin, Commands.of(create), CatalogueChanges::topic);
+    return put(origin, Commands.of(create));
   }
 
-  private LeaderCall.AtLeader<Topic> createDeadLetters(Origin origin, Topic topic) {
+  private AtLeader<Topic> put(Origin origin, LogCommand command) {
+    return context
+        .propose(origin, command)
+        .map(ReplyMapper::topicIn)
+        .map(topic -> new Answer.Final<>(ReplyMapper.topic(topic)));
+  }
+
+  private AtLeader<Topic> createDeadLetters(Origin origin, Topic topic) {
     String name = topic.getTopic();
     StateView state = context.replica().state();
     long retentionMillis = state.deadLetterSettings(name).retentionMillis();
@@ -175,7 +170,7 @@ final class CatalogueChanges {
         && context.groups().topic(name).isPresent()
         && (retentionMillis != topic.getRetentionMillis()
             || ReplyMapper.type(topic.getType()) != TopicType.NORMAL)) {
-      return refuse(
+      return AtLeader.refusing(
           new RpcError(
               Code.TOPIC_EXISTS,
               "topic %s exists with other settings: type NORMAL, retention %d ms"
@@ -212,23 +207,18 @@ final class CatalogueChanges {
         .orElse(0);
   }
 
-  private static LeaderCall.AtLeader<Topic> numberIsTaken(String topic, int queue) {
-    return refuse(
+  private static AtLeader<Topic> numberIsTaken(String topic, int queue) {
+    return AtLeader.refusing(
         RpcError.invalid(
             "topic %s holds dead letters, and its queue %d is in another broker group: leave out the number of queues"
                 .formatted(topic, queue)));
   }
 
-  private static LeaderCall.AtLeader<Topic> refuse(RpcError why) {
-    return done -> done.accept(new LeaderCall.Answer.Refused<>(why));
-  }
-
-  LeaderCall.AtLeader<Topic> alter(Origin origin, AlterTopicRequest request) {
-    LeaderCall.AtLeader<Topic> here =
+  AtLeader<Topic> alter(AlterTopicRequest request) {
+    Origin origin = request.getOrigin();
+    AtLeader<Topic> here =
         new BaselineCheck(context, request.getBaseline(), request.getTopic(), "")
-            .propose(
-                Commands.of(ReplyMapper.alteration(request)),
-                alter -> changes.propose(origin, alter, CatalogueChanges::topic));
+            .propose(Commands.of(ReplyMapper.alteration(request)), alter -> put(origin, alter));
     return done -> {
       if (isInCatalogue(request.getTopic())) {
         placer.alter(request).run(done);
@@ -248,11 +238,10 @@ final class CatalogueChanges {
    * so it would undo a change that is applied in between. A call that finds another one running is
    * repeated by {@link LeaderCall}.
    */
-  private void runAlone(
-      String topic, LeaderCall.AtLeader<Topic> change, Consumer<LeaderCall.Answer<Topic>> done) {
+  private void runAlone(String topic, AtLeader<Topic> change, Consumer<Answer<Topic>> done) {
     if (!changing.add(topic)) {
       done.accept(
-          new LeaderCall.Answer.NotDone<>(
+          new Answer.NotDone<>(
               RpcError.noLeader("another change of topic " + topic + " is running: try again")));
       return;
     }
@@ -269,12 +258,11 @@ final class CatalogueChanges {
   }
 
   /** Another change may spread the topic just before this one is applied. */
-  private LeaderCall.AtLeader<Topic> unlessSpread(
-      AlterTopicRequest request, LeaderCall.AtLeader<Topic> here) {
+  private AtLeader<Topic> unlessSpread(AlterTopicRequest request, AtLeader<Topic> here) {
     return done ->
         here.run(
             answer -> {
-              if (!(answer instanceof LeaderCall.Answer.Refused)) {
+              if (!(answer instanceof Answer.Refused)) {
                 done.accept(answer);
                 return;
               }
@@ -286,12 +274,12 @@ final class CatalogueChanges {
                       done.accept(answer);
                     }
                   },
-                  full -> done.accept(new LeaderCall.Answer.NotDone<>(full)));
+                  full -> done.accept(new Answer.NotDone<>(full)));
             });
   }
 
-  private LeaderCall.AtLeader<Topic> alterDeadLetters(
-      Origin origin, AlterTopicRequest request, LeaderCall.AtLeader<Topic> here) {
+  private AtLeader<Topic> alterDeadLetters(
+      Origin origin, AlterTopicRequest request, AtLeader<Topic> here) {
     String name = request.getTopic();
     int free = freeQueues(name);
     if (request.getQueues() > Math.max(free, ownQueues(name))) {
@@ -318,40 +306,21 @@ final class CatalogueChanges {
         .isPresent();
   }
 
-  private static Optional<Topic> topic(Reply reply) {
-    return reply instanceof Reply.TopicSettings settings
-        ? Optional.of(ReplyMapper.topic(settings.topic()))
-        : Optional.empty();
-  }
-
-  LeaderCall.AtLeader<DeleteTopicResponse> delete(Origin origin, DeleteTopicRequest request) {
-    LeaderCall.AtLeader<DeleteTopicResponse> here =
+  AtLeader<DeleteTopicResponse> delete(DeleteTopicRequest request) {
+    Origin origin = request.getOrigin();
+    AtLeader<DeleteTopicResponse> here =
         new BaselineCheck(context, request.getBaseline(), request.getTopic(), "")
             .propose(
                 Commands.of(DeleteTopic.newBuilder().setTopic(request.getTopic())),
                 command ->
-                    changes.propose(
-                        origin, command, done(DeleteTopicResponse.getDefaultInstance())));
+                    context.change(origin, command, DeleteTopicResponse::getDefaultInstance));
     return holdsDeadLetters(request.getTopic())
         ? deadLetters.afterDeletion(origin, here, request.getTopic())
         : placer.everywhere(here);
   }
 
-  LeaderCall.AtLeader<ConsumerGroup> create(Origin origin, ConsumerGroup group) {
-    return placer.everywhere(changes.createGroup(origin, group));
-  }
-
-  LeaderCall.AtLeader<ConsumerGroup> alter(Origin origin, AlterConsumerGroupRequest request) {
-    return placer.everywhere(changes.alterGroup(origin, request));
-  }
-
-  LeaderCall.AtLeader<ConsumerGroup> pause(PauseConsumerGroupRequest request) {
-    return placer.everywhere(changes.pauseGroup(request));
-  }
-
-  LeaderCall.AtLeader<DeleteConsumerGroupResponse> delete(
-      Origin origin, DeleteConsumerGroupRequest request) {
-    LeaderCall.AtLeader<DeleteConsumerGroupResponse> delete =
+  AtLeader<DeleteConsumerGroupResponse> delete(DeleteConsumerGroupRequest request) {
+    AtLeader<DeleteConsumerGroupResponse> delete =
         placer.everywhere(
             new BaselineCheck(context, request.getBaseline(), "", request.getConsumerGroup())
                 .propose(
@@ -359,41 +328,16 @@ final class CatalogueChanges {
                         DeleteConsumerGroup.newBuilder()
                             .setConsumerGroup(request.getConsumerGroup())),
                     command ->
-                        changes.propose(
-                            origin,
+                        context.change(
+                            request.getOrigin(),
                             command,
-                            done(DeleteConsumerGroupResponse.getDefaultInstance()))));
+                            DeleteConsumerGroupResponse::getDefaultInstance)));
     return request.getOnlyWithoutMembers()
-        ? removals.withoutMembers(request.getConsumerGroup(), delete)
+        ? new ConsumerRemovals(context).withoutMembers(request.getConsumerGroup(), delete)
         : delete;
-  }
-
-  LeaderCall.AtLeader<UnsubscribeResponse> unsubscribe(UnsubscribeRequest request) {
-    return removals.unsubscribe(request);
-  }
-
-  /** Answers a change that returns nothing. */
-  static <R> Function<Reply, Optional<R>> done(R response) {
-    return reply -> reply instanceof Reply.Done ? Optional.of(response) : Optional.empty();
-  }
-
-  ListBrokerGroupsResponse list(StateView state) {
-    return brokerGroups.list(state);
   }
 
   Optional<RpcError> checkBrokerGroup(String name) {
     return checkIsFirst().or(() -> BrokerGroupList.checkName(name));
-  }
-
-  LeaderCall.AtLeader<BrokerGroup> add(AddBrokerGroupRequest request) {
-    return brokerGroups.add(request.getBrokerGroup());
-  }
-
-  LeaderCall.AtLeader<BrokerGroup> drain(DrainBrokerGroupRequest request) {
-    return brokerGroups.drain(request);
-  }
-
-  LeaderCall.AtLeader<BrokerGroup> remove(RemoveBrokerGroupRequest request) {
-    return brokerGroups.remove(request);
   }
 }

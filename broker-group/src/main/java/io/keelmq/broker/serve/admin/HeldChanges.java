@@ -42,11 +42,10 @@ public final class HeldChanges {
             .setTopic(topic)
             .setHeldId(message.toString())
             .build(),
-        AdminChanges.propose(
-            holder,
-            Optional.of(origin),
+        holder.change(
+            origin,
             Commands.of(RecallMessage.newBuilder().setTopic(topic).setHeld(message.id().toProto())),
-            CatalogueChanges.done(RecallResponse.getDefaultInstance())),
+            RecallResponse::getDefaultInstance),
         caller);
   }
 

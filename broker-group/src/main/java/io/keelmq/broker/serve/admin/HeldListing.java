@@ -3,7 +3,6 @@ package io.keelmq.broker.serve.admin;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.MessageLog;
-import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.serve.publish.TransactionChecks;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.read.RecordCut;
@@ -14,7 +13,6 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.Topic;
-import io.keelmq.common.Observers;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.HeldMessage;
 import io.keelmq.v1.ListHeldRequest;
@@ -24,8 +22,6 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Answers ListHeld: lists pending delayed and half messages with their bodies. Bodies are read from
@@ -45,8 +41,6 @@ public final class HeldListing {
   /** Listings that are running or waiting for a reader thread. */
   static final int MAX_WAITING = 64;
 
-  private static final Logger LOG = LoggerFactory.getLogger(HeldListing.class);
-
   private final ServerContext context;
   private final Executor readers;
   private final AtomicInteger waiting = new AtomicInteger();
@@ -56,16 +50,9 @@ public final class HeldListing {
     this.readers = readers;
   }
 
-  /**
-   * Answers once this replica has everything acknowledged before the call. Called on any thread.
-   */
-  void answer(ListHeldRequest request, ReadPoint point, StreamObserver<ListHeldResponse> caller) {
-    if (point instanceof ReadPoint.NotReached notReached) {
-      caller.onError(
-          context.refuse(
-              RpcError.noLeader("no leader confirmed what is stored: " + notReached.message())));
-      return;
-    }
+  /** Called on any thread, once this replica has everything acknowledged before the call. */
+  void answer(ListHeldRequest request, StreamObserver<ListHeldResponse> caller) {
+
     if (waiting.incrementAndGet() > MAX_WAITING) {
       waiting.decrementAndGet();
       caller.onError(
@@ -75,29 +62,20 @@ public final class HeldListing {
                   MAX_WAITING + " listings of pending messages wait here: try again shortly")));
       return;
     }
+    LocalStep<ListHeldResponse> read =
+        () -> {
+          try {
+            return list(context.replica().state(), context.replica().log(), request);
+          } finally {
+            waiting.decrementAndGet();
+          }
+        };
     try {
-      readers.execute(() -> read(request, caller));
+      readers.execute(() -> read.answer(context, caller));
     } catch (RejectedExecutionException e) {
       waiting.decrementAndGet();
       caller.onError(context.refuse(RpcError.shuttingDown()));
     }
-  }
-
-  private void read(ListHeldRequest request, StreamObserver<ListHeldResponse> caller) {
-    ListHeldResponse response;
-    try {
-      response = list(context.replica().state(), context.replica().log(), request);
-    } catch (ReadStarts.InvalidRequest invalid) {
-      caller.onError(context.refuse(invalid.why()));
-      return;
-    } catch (RuntimeException e) {
-      LOG.error("topic={} a listing of pending messages failed", request.getTopic(), e);
-      caller.onError(context.refuse(RpcError.internal(e)));
-      return;
-    } finally {
-      waiting.decrementAndGet();
-    }
-    Observers.respond(caller, response);
   }
 
   private ListHeldResponse list(StateView state, MessageLog log, ListHeldRequest request)

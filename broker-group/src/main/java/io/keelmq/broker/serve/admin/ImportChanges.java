@@ -24,7 +24,6 @@ import io.keelmq.v1.ImportRetriesResponse;
 import io.keelmq.v1.log.ImportOffsets;
 import io.keelmq.v1.log.ImportRetries;
 import io.keelmq.v1.log.LogCommand;
-import io.keelmq.v1.log.LogQueueOffset;
 import java.util.ArrayList;
 import java.util.Optional;
 
@@ -55,15 +54,7 @@ record ImportChanges(ServerContext context) {
             ImportOffsets.newBuilder()
                 .setConsumerGroup(request.getConsumerGroup())
                 .setTopic(request.getTopic())
-                .addAllOffsets(
-                    request.getOffsetsList().stream()
-                        .map(
-                            to ->
-                                LogQueueOffset.newBuilder()
-                                    .setQueue(to.getQueue())
-                                    .setOffset(to.getOffset())
-                                    .build())
-                        .toList()));
+                .addAllOffsets(AdminChanges.logged(request.getOffsetsList())));
     return done -> context.replica().propose(command, outcome -> done.accept(answer(outcome)));
   }
 
@@ -80,11 +71,7 @@ record ImportChanges(ServerContext context) {
     return PlannedChange.of(
         context,
         state ->
-            AdminChanges.propose(
-                context,
-                Optional.empty(),
-                command(state, request),
-                CatalogueChanges.done(ImportRetriesResponse.getDefaultInstance())));
+            context.change(command(state, request), ImportRetriesResponse::getDefaultInstance));
   }
 
   /** The state machine reads no records, and a FIFO group needs their message groups. */

@@ -100,13 +100,10 @@ final class LiteListing {
     if (request.getConsumerGroup().isEmpty()) {
       return Optional.empty();
     }
-    Optional<RpcError> refusal =
+    ReadStarts.require(
         state
             .refusesNames(request.getConsumerGroup(), request.getTopic())
-            .map(ReplyMapper::refusal);
-    if (refusal.isPresent()) {
-      throw new InvalidRequest(refusal.get().code(), refusal.get().message());
-    }
+            .map(ReplyMapper::refusal));
     return state.consumerGroup(request.getConsumerGroup()).map(ConsumerGroup::id);
   }
 

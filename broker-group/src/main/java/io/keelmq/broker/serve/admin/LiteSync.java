@@ -1,7 +1,8 @@
 package io.keelmq.broker.serve.admin;
 
-import io.keelmq.broker.serve.rpc.LeaderCall;
+import com.google.common.collect.Lists;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -34,7 +35,7 @@ import java.util.function.Consumer;
  * group. Clients repeat their whole set every 30 s, so only the difference goes into the log.
  * Immutable.
  */
-public final class LiteSync implements LeaderCall.AtLeader<SyncLiteNamesResponse> {
+public final class LiteSync implements AtLeader<SyncLiteNamesResponse> {
 
   private final ServerContext context;
   private final SyncLiteNamesRequest request;
@@ -86,7 +87,7 @@ public final class LiteSync implements LeaderCall.AtLeader<SyncLiteNamesResponse
 
   @Override
   public void run(Consumer<Answer<SyncLiteNamesResponse>> done) {
-    context.atReadPoint(() -> decide(done), why -> done.accept(new Answer.NotDone<>(why)));
+    context.atReadPoint(this::decide).run(done);
   }
 
   private void decide(Consumer<Answer<SyncLiteNamesResponse>> done) {
@@ -125,7 +126,7 @@ public final class LiteSync implements LeaderCall.AtLeader<SyncLiteNamesResponse
                     binding.get(),
                     response);
           };
-      propose(commands.iterator(), response.build(), done);
+      propose(commands.iterator(), response.build()).run(done);
     }
   }
 
@@ -159,14 +160,9 @@ public final class LiteSync implements LeaderCall.AtLeader<SyncLiteNamesResponse
   }
 
   private List<LogCommand> commands(List<String> names, boolean adds) {
-    List<String> distinct = names.stream().distinct().toList();
-    var commands = new ArrayList<LogCommand>();
-    for (int from = 0; from < distinct.size(); from += Limits.MAX_LITE_CHANGES) {
-      List<String> part =
-          distinct.subList(from, Math.min(distinct.size(), from + Limits.MAX_LITE_CHANGES));
-      commands.add(adds ? command(part, List.of()) : command(List.of(), part));
-    }
-    return commands;
+    return Lists.partition(names.stream().distinct().toList(), Limits.MAX_LITE_CHANGES).stream()
+        .map(part -> adds ? command(part, List.of()) : command(List.of(), part))
+        .toList();
   }
 
   private LogCommand command(List<String> added, List<String> removed) {
@@ -185,23 +181,12 @@ public final class LiteSync implements LeaderCall.AtLeader<SyncLiteNamesResponse
    * Proposes one command at a time, so that a large set does not delay the messages of other
    * clients.
    */
-  private void propose(
-      Iterator<LogCommand> commands,
-      SyncLiteNamesResponse response,
-      Consumer<Answer<SyncLiteNamesResponse>> done) {
-    if (!commands.hasNext()) {
-      done.accept(new Answer.Final<>(response));
-      return;
-    }
-    AdminChanges.propose(
-            context, Optional.empty(), commands.next(), CatalogueChanges.done(response))
-        .run(
-            answer -> {
-              if (answer instanceof Answer.Final) {
-                propose(commands, response, done);
-              } else {
-                done.accept(answer);
-              }
-            });
+  private AtLeader<SyncLiteNamesResponse> propose(
+      Iterator<LogCommand> commands, SyncLiteNamesResponse response) {
+    return commands.hasNext()
+        ? context
+            .change(commands.next(), () -> response)
+            .then(stored -> propose(commands, response))
+        : done -> done.accept(new Answer.Final<>(response));
   }
 }

@@ -5,21 +5,38 @@ import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.common.HostPort;
 import io.keelmq.v1.AddReplicaRequest;
+import io.keelmq.v1.AddReplicaResponse;
+import io.keelmq.v1.DemoteReplicaRequest;
+import io.keelmq.v1.DemoteReplicaResponse;
 import io.keelmq.v1.GroupReplica;
 import io.keelmq.v1.JoinReplicaRequest;
 import io.keelmq.v1.JoinReplicaResponse;
 import io.keelmq.v1.ListReplicasResponse;
 import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.Origin;
+import io.keelmq.v1.PromoteReplicaRequest;
+import io.keelmq.v1.PromoteReplicaResponse;
+import io.keelmq.v1.RemoveReplicaRequest;
+import io.keelmq.v1.RemoveReplicaResponse;
+import io.keelmq.v1.log.AnnounceReplica;
+import io.keelmq.v1.log.DemoteReplica;
 import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.PromoteReplica;
+import io.keelmq.v1.log.RetireReplica;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** The membership calls, executed on the leader. Stateless except for its port. */
 final class MembershipCalls {
@@ -39,7 +56,7 @@ final class MembershipCalls {
             : Optional.empty();
   }
 
-  LeaderCall.AtLeader<JoinReplicaResponse> join(JoinReplicaRequest request) {
+  AtLeader<JoinReplicaResponse> join(JoinReplicaRequest request) {
     var arrival =
         new Membership.Arrival(
             request.getClusterId(),
@@ -56,21 +73,15 @@ final class MembershipCalls {
                 request.getSoftwareVersion(),
                 LevelRange.reported(
                     request.getFeatureLevelLeast(), request.getFeatureLevelMost())));
-    return done ->
-        membership
-            .arrive(arrival)
-            .whenComplete(
-                (outcome, failure) ->
-                    done.accept(
-                        failure != null
-                            ? failed(failure)
-                            : LeaderCall.answer(outcome, reply -> placed(arrival))));
+    return when(
+        () -> membership.arrive(arrival),
+        outcome -> LeaderCall.answer(outcome, reply -> placed(arrival)));
   }
 
-  private LeaderCall.Answer<JoinReplicaResponse> placed(Membership.Arrival arrival) {
+  private Answer<JoinReplicaResponse> placed(Membership.Arrival arrival) {
     try {
       Membership.Place place = membership.place(arrival);
-      return new LeaderCall.Answer.Final<>(
+      return new Answer.Final<>(
           JoinReplicaResponse.newBuilder()
               .setPlan(ReplicaCalls.plan(place.plan()))
               .setIncarnation(place.incarnation())
@@ -78,7 +89,7 @@ final class MembershipCalls {
               .setFeatureLevel(place.level())
               .build());
     } catch (Refused refused) {
-      return new LeaderCall.Answer.Refused<>(ReplicaCalls.refusal(refused));
+      return new Answer.Refused<>(ReplicaCalls.refusal(refused));
     }
   }
 
@@ -105,29 +116,45 @@ final class MembershipCalls {
             RpcError.invalid("node \"" + node + "\": expected 1 to 63 letters, digits, - and _"));
   }
 
-  <R> LeaderCall.AtLeader<R> change(Origin origin, LogCommand change, boolean force, R response) {
-    return done ->
-        membership
-            .change(new CommandOrigin(origin.getId(), origin.getSequence()), change, force)
-            .whenComplete(
-                (outcome, failure) ->
-                    done.accept(
-                        failure != null
-                            ? failed(failure)
-                            : LeaderCall.answer(
-                                outcome, reply -> new LeaderCall.Answer.Final<>(response))));
+  AtLeader<AddReplicaResponse> add(AddReplicaRequest request) {
+    var announce =
+        AnnounceReplica.newBuilder()
+            .setNode(request.getNode())
+            .setRaftAddress(request.getRaftAddress())
+            .setClientAddress(request.getClientAddress())
+            .setStaysLearner(request.getAsLearner());
+    return change(
+        request.getOrigin(), Commands.of(announce), false, AddReplicaResponse.getDefaultInstance());
   }
 
-  LeaderCall.AtLeader<ListReplicasResponse> list() {
-    return done ->
-        membership
-            .standings()
-            .whenComplete(
-                (standings, failure) ->
-                    done.accept(
-                        failure != null
-                            ? failed(failure)
-                            : new LeaderCall.Answer.Final<>(listed(standings))));
+  AtLeader<RemoveReplicaResponse> remove(RemoveReplicaRequest request) {
+    var retire = Commands.of(RetireReplica.newBuilder().setNode(request.getNode()));
+    return change(
+        request.getOrigin(),
+        retire,
+        request.getForce(),
+        RemoveReplicaResponse.getDefaultInstance());
+  }
+
+  AtLeader<PromoteReplicaResponse> promote(PromoteReplicaRequest request) {
+    var promote = Commands.of(PromoteReplica.newBuilder().setNode(request.getNode()));
+    return change(request.getOrigin(), promote, false, PromoteReplicaResponse.getDefaultInstance());
+  }
+
+  AtLeader<DemoteReplicaResponse> demote(DemoteReplicaRequest request) {
+    var demote = Commands.of(DemoteReplica.newBuilder().setNode(request.getNode()));
+    return change(request.getOrigin(), demote, false, DemoteReplicaResponse.getDefaultInstance());
+  }
+
+  private <R> AtLeader<R> change(Origin origin, LogCommand change, boolean force, R response) {
+    var named = new CommandOrigin(origin.getId(), origin.getSequence());
+    return when(
+        () -> membership.change(named, change, force),
+        outcome -> LeaderCall.answer(outcome, reply -> new Answer.Final<>(response)));
+  }
+
+  AtLeader<ListReplicasResponse> list() {
+    return when(membership::standings, standings -> new Answer.Final<>(listed(standings)));
   }
 
   private static ListReplicasResponse listed(List<Membership.Standing> standings) {
@@ -158,13 +185,22 @@ final class MembershipCalls {
     };
   }
 
-  private static <R> LeaderCall.Answer<R> failed(Throwable failure) {
+  private static <T, R> AtLeader<R> when(
+      Supplier<CompletableFuture<T>> step, Function<T, Answer<R>> answer) {
+    return done ->
+        step.get()
+            .whenComplete(
+                (result, failure) ->
+                    done.accept(failure == null ? answer.apply(result) : failed(failure)));
+  }
+
+  private static <R> Answer<R> failed(Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     if (!(cause instanceof Refused refused)) {
-      return new LeaderCall.Answer.Refused<>(RpcError.internal(cause));
+      return new Answer.Refused<>(RpcError.internal(cause));
     }
     return refused.reason() == Refused.Reason.NOT_LEADER
-        ? new LeaderCall.Answer.NotDone<>(RpcError.noLeader(refused.getMessage()))
-        : new LeaderCall.Answer.Refused<>(ReplicaCalls.refusal(refused));
+        ? new Answer.NotDone<>(RpcError.noLeader(refused.getMessage()))
+        : new Answer.Refused<>(ReplicaCalls.refusal(refused));
   }
 }

@@ -12,7 +12,6 @@ import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.OffsetSet;
-import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
@@ -23,14 +22,12 @@ import io.keelmq.v1.PurgeQueueRequest;
 import io.keelmq.v1.PurgeQueueResponse;
 import io.keelmq.v1.log.Candidates;
 import io.keelmq.v1.log.FinishDeadLetters;
-import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.Trim;
 import io.keelmq.v1.log.TrimQueues;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
  * Purges a queue, or finishes dead letters, on the leader. One call is one bounded command, and its
@@ -51,7 +48,7 @@ record QueueCleaning(ServerContext context) {
         state -> {
           Topic topic = PlannedChange.topicWith(state, request.getTopic(), queue);
           var baseline = new BaselineCheck(context, request.getBaseline(), topic.name(), "");
-          ReadStarts.require(baseline);
+          ReadStarts.require(baseline.refusal());
           long end = state.bounds(topic.id(), queue).endOffset();
           if (request.getToOffset() < 0 || request.getToOffset() > end) {
             throw new ReadStarts.InvalidRequest(
@@ -66,7 +63,7 @@ record QueueCleaning(ServerContext context) {
                   .setToOffset(request.getToOffset())
                   .setPurge(true)
                   .build();
-          return propose(
+          return context.change(
               baseline.guarded(Commands.of(TrimQueues.newBuilder().addTrims(trim))),
               () ->
                   PurgeQueueResponse.newBuilder()
@@ -89,7 +86,7 @@ record QueueCleaning(ServerContext context) {
                   request.getBaseline(),
                   topic.name(),
                   request.getRedeliver() ? request.getConsumerGroup() : "");
-          ReadStarts.require(baseline);
+          ReadStarts.require(baseline.refusal());
           StateRecords.QueueBounds bounds = state.bounds(topic.id(), queue);
           long end = Math.min(request.getToOffset(), bounds.endOffset());
           if (request.getNewestMillis() > 0 && request.getNewestMillis() < Long.MAX_VALUE) {
@@ -109,7 +106,7 @@ record QueueCleaning(ServerContext context) {
                       .setQueue(queue)
                       .addAllLetters(byMessageGroup(state, topic, request, letters))
                       .setRedeliver(request.getRedeliver()));
-          return propose(
+          return context.change(
               baseline.guarded(command),
               () -> {
                 OffsetSet left = open(state, topic, queue, letters);
@@ -156,13 +153,5 @@ record QueueCleaning(ServerContext context) {
     return byHash.entrySet().stream()
         .map(each -> Commands.candidates(each.getKey(), each.getValue()))
         .toList();
-  }
-
-  private <R> AtLeader<R> propose(LogCommand command, Supplier<R> response) {
-    return AdminChanges.propose(
-        context,
-        Optional.empty(),
-        command,
-        reply -> reply instanceof Reply.Done ? Optional.of(response.get()) : Optional.empty());
   }
 }

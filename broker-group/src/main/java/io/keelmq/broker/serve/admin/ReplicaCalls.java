@@ -56,10 +56,6 @@ final class ReplicaCalls {
                 .toList()));
   }
 
-  void start(String clusterId) throws ReplicaControl.Refused {
-    control.start(clusterId);
-  }
-
   /**
    * @param peerId the incarnation to rebuild
    * @param source the node that must be the leader for the rebuild

@@ -1,7 +1,7 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
@@ -49,19 +49,17 @@ public final class BrokerGroupList {
   }
 
   /** Sets whether a group is to take no new messages. The queues move in the background. */
-  public LeaderCall.AtLeader<BrokerGroup> drain(DrainBrokerGroupRequest request) {
+  public AtLeader<BrokerGroup> drain(DrainBrokerGroupRequest request) {
     String name = request.getBrokerGroup();
-    return done ->
-        Proposals.change(
-            first,
-            Commands.of(
-                DrainBrokerGroup.newBuilder().setBrokerGroup(name).setDrained(!request.getUndo())),
-            () -> done.accept(new Answer.Final<>(group(first, name))),
-            done);
+    return Proposals.step(
+        first,
+        Commands.of(
+            DrainBrokerGroup.newBuilder().setBrokerGroup(name).setDrained(!request.getUndo())),
+        done -> done.accept(new Answer.Final<>(group(first, name))));
   }
 
   /** See {@link BrokerGroupRemoval}. */
-  public LeaderCall.AtLeader<BrokerGroup> remove(RemoveBrokerGroupRequest request) {
+  public AtLeader<BrokerGroup> remove(RemoveBrokerGroupRequest request) {
     String name = request.getBrokerGroup();
     return done -> new BrokerGroupRemoval(first, name, request.getForce(), done).start();
   }
@@ -83,7 +81,7 @@ public final class BrokerGroupList {
    * Adds a group that has a leader. Completes when the group has copied the catalogue. Adding it
    * again succeeds. Runs at the leader.
    */
-  public LeaderCall.AtLeader<BrokerGroup> add(String name) {
+  public AtLeader<BrokerGroup> add(String name) {
     return first.atReadPoint(done -> addNow(name, done));
   }
 
@@ -117,21 +115,26 @@ public final class BrokerGroupList {
     var all = new ArrayList<>(names);
     all.add(name);
     // Another group may be added at the same time, in this place.
-    Proposals.change(
-        first,
-        Commands.of(PutBrokerGroups.newBuilder().addAllBrokerGroups(all)),
-        () -> addedOrAgain(name, done),
-        (Answer<BrokerGroup> failure) ->
-            first.call(
-                () -> {
-                  if (failure instanceof Answer.Refused
-                      && !known(first, first.replica().state()).names().equals(names)) {
-                    add(name).run(done);
-                  } else {
-                    done.accept(failure);
-                  }
-                },
-                full -> done.accept(failure)));
+    first
+        .change(Commands.of(PutBrokerGroups.newBuilder().addAllBrokerGroups(all)), () -> name)
+        .run(
+            answer ->
+                first.call(
+                    () -> {
+                      if (answer instanceof Answer.Final) {
+                        addedOrAgain(name, done);
+                      } else if (answer instanceof Answer.Refused
+                          && !known(first, first.replica().state()).names().equals(names)) {
+                        add(name).run(done);
+                      } else {
+                        done.accept(answer.error());
+                      }
+                    },
+                    full ->
+                        done.accept(
+                            answer instanceof Answer.Final
+                                ? new Answer.NotDone<>(full)
+                                : answer.error())));
   }
 
   private void addedOrAgain(String name, Consumer<Answer<BrokerGroup>> done) {

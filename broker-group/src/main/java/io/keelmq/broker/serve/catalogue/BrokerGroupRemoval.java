@@ -168,7 +168,7 @@ record BrokerGroupRemoval(
   }
 
   private void propose(LogCommand command, Runnable then) {
-    Proposals.change(first, command, then, done);
+    Proposals.<BrokerGroup>step(first, command, same -> then.run()).run(done);
   }
 
   private void answerStage() {

@@ -1,13 +1,11 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.CatalogueGrpc;
@@ -179,19 +177,13 @@ public record ConsumerGroupConversion(ServerContext first) {
   private static void propose(
       ServerContext context, ConvertRequest request, Consumer<Optional<RpcError>> done) {
     ConsumerGroup wanted = request.getConsumerGroup();
-    context
-        .replica()
-        .propose(
-            new Proposal(
-                Optional.of(request.getOrigin())
-                    .filter(origin -> origin.getId() != 0)
-                    .map(origin -> new CommandOrigin(origin.getId(), origin.getSequence())),
-                Commands.of(
-                    ConvertConsumerGroup.newBuilder()
-                        .setTo(ReplyMapper.settings(wanted).toProto(wanted.getConsumerGroup()))
-                        .addAllTopics(request.getTopicsList())),
-                List.of(),
-                outcome -> done.accept(Proposals.unlessAccepted(outcome))));
+    context.propose(
+        request.getOrigin(),
+        Commands.of(
+            ConvertConsumerGroup.newBuilder()
+                .setTo(ReplyMapper.settings(wanted).toProto(wanted.getConsumerGroup()))
+                .addAllTopics(request.getTopicsList())),
+        outcome -> done.accept(Proposals.unlessAccepted(outcome)));
   }
 
   private static Answer<ConsumerGroup> refused(Code code, String message) {

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
@@ -49,6 +50,20 @@ public record ConsumerGroupKinds(ServerContext context) {
                         .filter(kind -> kind != wanted)
                         .findFirst()
                         .map(kind -> conflict(name, kind))));
+  }
+
+  /** Runs a change, unless {@link #check} finds that the group is of kind lease. */
+  public <R> AtLeader<R> ifOfKindOffset(String name, String topic, AtLeader<R> change) {
+    return done ->
+        check(
+            name,
+            topic,
+            ConsumptionKind.OFFSET,
+            conflict ->
+                conflict
+                    .map(why -> AtLeader.<R>refusing(ReplyMapper.refusal(why)))
+                    .orElse(change)
+                    .run(done));
   }
 
   /** Whether {@link #check} has to ask other broker groups. Reads rows. */

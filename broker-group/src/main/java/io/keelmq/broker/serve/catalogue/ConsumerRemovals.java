@@ -45,7 +45,7 @@ public record ConsumerRemovals(ServerContext first) {
       String consumerGroup, Predicate<GroupMember> counts, AtLeader<R> change) {
     var request = ListConsumersRequest.newBuilder().setConsumerGroup(consumerGroup).build();
     return done -> {
-      List<String> groups = groups();
+      List<String> groups = FollowingBrokerGroups.all(first);
       first
           .groups()
           .peers()
@@ -67,8 +67,7 @@ public record ConsumerRemovals(ServerContext first) {
                               "broker groups %s do not report the members of consumer group %s: try again, or force it"
                                   .formatted(silent(groups, answers), consumerGroup))));
                 } else {
-                  first.call(
-                      () -> change.run(done), full -> done.accept(new Answer.NotDone<>(full)));
+                  first.onCallThread(change).run(done);
                 }
               });
     };
@@ -123,9 +122,7 @@ public record ConsumerRemovals(ServerContext first) {
                 drop);
     return first.atReadPoint(
         done ->
-            check(request)
-                .ifPresentOrElse(
-                    why -> done.accept(new Answer.Refused<>(why)), () -> guarded.run(done)));
+            check(request).map(AtLeader::<UnsubscribeResponse>refusing).orElse(guarded).run(done));
   }
 
   private Optional<RpcError> check(UnsubscribeRequest request) {
@@ -144,7 +141,7 @@ public record ConsumerRemovals(ServerContext first) {
   }
 
   private void drop(UnsubscribeRequest request, Consumer<Answer<UnsubscribeResponse>> done) {
-    List<String> groups = groups();
+    List<String> groups = FollowingBrokerGroups.all(first);
     first
         .groups()
         .peers()
@@ -177,10 +174,6 @@ public record ConsumerRemovals(ServerContext first) {
   private static BaselineCheck baseline(ServerContext context, UnsubscribeRequest request) {
     return new BaselineCheck(
         context, request.getBaseline(), request.getTopic(), request.getConsumerGroup());
-  }
-
-  private List<String> groups() {
-    return FollowingBrokerGroups.all(first);
   }
 
   static List<String> silent(List<String> groups, Map<String, ?> answers) {

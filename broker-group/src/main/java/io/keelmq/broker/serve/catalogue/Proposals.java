@@ -2,9 +2,7 @@ package io.keelmq.broker.serve.catalogue;
 
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.Replica;
-import io.keelmq.broker.serve.rpc.LeaderCall;
-import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
-import io.keelmq.broker.serve.rpc.ReplyMapper;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Reply;
@@ -74,28 +72,9 @@ final class Proposals {
   /**
    * Proposes a step of an operator's call.
    *
-   * @param then runs if the reply is {@link Reply.Done}, on a thread that may read rows
-   * @param failed takes the answer to the call otherwise
+   * @param next follows if the reply is {@link Reply.Done}, on a thread that may read rows
    */
-  static <R> void change(
-      ServerContext context, LogCommand command, Runnable then, Consumer<Answer<R>> failed) {
-    context
-        .replica()
-        .propose(
-            command,
-            outcome -> {
-              Answer<Reply> answer = LeaderCall.answer(outcome, Proposals::expectDone);
-              if (answer instanceof Answer.Final) {
-                context.call(then, full -> failed.accept(new Answer.NotDone<>(full)));
-              } else {
-                failed.accept(answer.error());
-              }
-            });
-  }
-
-  private static Answer<Reply> expectDone(Reply reply) {
-    return reply instanceof Reply.Done
-        ? new Answer.Final<>(reply)
-        : new Answer.Refused<>(ReplyMapper.unexpected(reply));
+  static <R> AtLeader<R> step(ServerContext context, LogCommand command, AtLeader<R> next) {
+    return context.change(command, () -> next).then(context::onCallThread);
   }
 }

@@ -1,13 +1,11 @@
 package io.keelmq.broker.serve.catalogue;
 
-import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.DeadLetterSettings;
 import io.keelmq.broker.state.model.Reply;
@@ -185,22 +183,18 @@ public record SharedDeadLetterTopics(ServerContext context) {
   private void put(
       Origin ofChange, DeadLetterSettings settings, Runnable stored, Consumer<String> failed) {
     // The change of this group's own part has used the origin itself.
-    var origin = new CommandOrigin(ofChange.getId(), ~ofChange.getSequence());
-    context
-        .replica()
-        .propose(
-            new Proposal(
-                Optional.of(origin),
-                Commands.of(settings.toProto()),
-                List.of(),
-                outcome -> {
-                  if (outcome instanceof ProposalOutcome.Applied applied
-                      && applied.reply() instanceof Reply.Done) {
-                    stored.run();
-                  } else {
-                    failed.accept("the settings were not stored: " + outcome);
-                  }
-                }));
+    Origin origin = ofChange.toBuilder().setSequence(~ofChange.getSequence()).build();
+    context.propose(
+        origin,
+        Commands.of(settings.toProto()),
+        outcome -> {
+          if (outcome instanceof ProposalOutcome.Applied applied
+              && applied.reply() instanceof Reply.Done) {
+            stored.run();
+          } else {
+            failed.accept("the settings were not stored: " + outcome);
+          }
+        });
   }
 
   /** What the first group sends to the others. */

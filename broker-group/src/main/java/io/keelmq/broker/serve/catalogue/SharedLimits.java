@@ -8,6 +8,8 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.v1.LimitUse;
+import io.keelmq.v1.SetLimitRequest;
+import io.keelmq.v1.SetLimitResponse;
 import io.keelmq.v1.log.LimitValue;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.SetLimits;
@@ -22,18 +24,23 @@ import java.util.stream.Collectors;
  */
 public record SharedLimits(ServerContext context) {
 
-  /** In the first group: answers a change when the groups that can be reached have copied it. */
-  public <R> AtLeader<R> everywhere(AtLeader<R> change) {
-    return done ->
-        change.run(
-            answer -> {
-              if (answer instanceof Answer.Final) {
-                new FollowingBrokerGroups(context)
-                    .follow(0, FollowingBrokerGroups.all(context), pending -> done.accept(answer));
-              } else {
-                done.accept(answer);
-              }
-            });
+  /**
+   * In the first group: sets a limit, and answers when the groups that can be reached have copied
+   * it.
+   */
+  public AtLeader<SetLimitResponse> set(SetLimitRequest request) {
+    var set = SetLimits.newBuilder();
+    set.addLimitsBuilder().setName(request.getName()).setValue(request.getValue());
+    return context
+        .change(request.getOrigin(), Commands.of(set), SetLimitResponse::getDefaultInstance)
+        .then(
+            response ->
+                done ->
+                    new FollowingBrokerGroups(context)
+                        .follow(
+                            0,
+                            FollowingBrokerGroups.all(context),
+                            pending -> done.accept(new Answer.Final<>(response))));
   }
 
   /**

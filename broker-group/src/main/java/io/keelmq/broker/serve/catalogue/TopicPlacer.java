@@ -1,8 +1,10 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.serve.rpc.BaselineCheck;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -64,9 +66,8 @@ public final class TopicPlacer {
   }
 
   /** Creates a topic. Creating it again with the same settings succeeds. */
-  public LeaderCall.AtLeader<io.keelmq.v1.Topic> create(CreateTopicRequest request) {
-    return done ->
-        decide(state -> creation(state, request), 1, placed -> follow(placed, false, done));
+  public AtLeader<io.keelmq.v1.Topic> create(CreateTopicRequest request) {
+    return decide(state -> creation(state, request), 1).then(placed -> follow(placed, false));
   }
 
   private Step creation(StateView state, CreateTopicRequest request) {
@@ -132,12 +133,9 @@ public final class TopicPlacer {
    * Changes the settings that are present. If they name broker groups, the queues move to these in
    * the background. A topic that is whole in the first group is spread by this.
    */
-  public LeaderCall.AtLeader<io.keelmq.v1.Topic> alter(AlterTopicRequest request) {
-    return done ->
-        decide(
-            state -> change(state, request),
-            1,
-            placed -> follow(placed, request.hasQueues(), done));
+  public AtLeader<io.keelmq.v1.Topic> alter(AlterTopicRequest request) {
+    return decide(state -> change(state, request), 1)
+        .then(placed -> follow(placed, request.hasQueues()));
   }
 
   private Step change(StateView state, AlterTopicRequest request) {
@@ -240,14 +238,13 @@ public final class TopicPlacer {
    */
   void move(
       String topic, Function<Spread, Optional<Spread>> change, Consumer<Optional<Spread>> done) {
-    decide(
-        state -> move(state, topic, change),
-        1,
-        placed ->
-            done.accept(
-                placed instanceof Answer.Final<Topic> moved
-                    ? moved.response().spread()
-                    : Optional.empty()));
+    decide(state -> move(state, topic, change), 1)
+        .run(
+            placed ->
+                done.accept(
+                    placed instanceof Answer.Final<Topic> moved
+                        ? moved.response().spread()
+                        : Optional.empty()));
   }
 
   private static Step move(
@@ -272,9 +269,8 @@ public final class TopicPlacer {
                 .setDeduplicationValue(topic.deduplication().code())));
   }
 
-  private void decide(Function<StateView, Step> step, int attempt, Consumer<Answer<Topic>> done) {
-    first.atReadPoint(
-        () -> decideNow(step, attempt, done), why -> done.accept(new Answer.NotDone<>(why)));
+  private AtLeader<Topic> decide(Function<StateView, Step> step, int attempt) {
+    return first.atReadPoint(done -> decideNow(step, attempt, done));
   }
 
   private void decideNow(
@@ -291,53 +287,37 @@ public final class TopicPlacer {
               propose.command(),
               outcome -> {
                 if (attempt < MAX_TRIES && isOvertaken(outcome)) {
-                  decide(step, attempt + 1, done);
+                  decide(step, attempt + 1).run(done);
                 } else {
-                  done.accept(LeaderCall.answer(outcome, TopicPlacer::topic));
+                  done.accept(LeaderCall.answer(outcome, ReplyMapper::topicIn));
                 }
               });
     }
   }
 
   /** Whether another change of the topic came first, so that this one has to be decided again. */
-  private static boolean isOvertaken(io.keelmq.broker.ProposalOutcome outcome) {
-    return outcome instanceof io.keelmq.broker.ProposalOutcome.Applied applied
+  private static boolean isOvertaken(ProposalOutcome outcome) {
+    return outcome instanceof ProposalOutcome.Applied applied
         && applied.reply() instanceof Reply.Rejected rejected
         && (rejected.reason() == Rejection.TOPIC_CHANGED
             || rejected.reason() == Rejection.TOPIC_EXISTS);
   }
 
-  private static Answer<Topic> topic(Reply reply) {
-    return reply instanceof Reply.TopicSettings settings
-        ? new Answer.Final<>(settings.topic())
-        : new Answer.Refused<>(ReplyMapper.unexpected(reply));
-  }
-
   /** Answers when all groups of the topic have applied the change, or with those that have not. */
-  private void follow(
-      Answer<Topic> answer, boolean grows, Consumer<Answer<io.keelmq.v1.Topic>> done) {
-    if (answer instanceof Answer.Final<Topic> placed) {
-      follow(placed.response(), grows, done);
-    } else {
-      done.accept(answer.error());
-    }
-  }
-
-  private void follow(Topic topic, boolean grows, Consumer<Answer<io.keelmq.v1.Topic>> done) {
-    Consumer<List<String>> answer =
-        pending ->
-            done.accept(
-                new Answer.Final<>(
-                    ReplyMapper.topic(topic).toBuilder().addAllPendingGroups(pending).build()));
-    Optional<Spread> spread = topic.spread();
-    if (grows) {
-      others.followGrowth(topic.name(), spread.orElseThrow(), answer);
-    } else {
-      others.follow(
-          spread.map(Spread::version).orElse(0L),
-          spread.map(Spread::groups).orElse(List.of()),
-          answer);
-    }
+  private AtLeader<io.keelmq.v1.Topic> follow(Topic topic, boolean grows) {
+    return done -> {
+      Consumer<List<String>> answer =
+          pending ->
+              done.accept(
+                  new Answer.Final<>(
+                      ReplyMapper.topic(topic).toBuilder().addAllPendingGroups(pending).build()));
+      Optional<Spread> spread = topic.spread();
+      if (grows) {
+        others.followGrowth(topic.name(), spread.orElseThrow(), answer);
+      } else {
+        others.follow(topic.version(), spread.map(Spread::groups).orElse(List.of()), answer);
+      }
+    };
   }
 
   /**
@@ -345,7 +325,7 @@ public final class TopicPlacer {
    *
    * @param change a change of topics or consumer groups
    */
-  public <R> LeaderCall.AtLeader<R> everywhere(LeaderCall.AtLeader<R> change) {
+  public <R> AtLeader<R> everywhere(AtLeader<R> change) {
     return done ->
         change.run(
             answer -> {

@@ -51,14 +51,8 @@ record OffsetsAtLeader(ServerContext context) {
           if (request.getStarts() && isImported(state().caching(), request)) {
             // The import may move the offset until the group has begun, so it is read afterwards.
             start(request, new Answer.Final<>(GetPositionResponse.getDefaultInstance()))
-                .run(
-                    begun -> {
-                      if (begun instanceof Answer.Final) {
-                        position(request).run(done);
-                      } else {
-                        done.accept(begun);
-                      }
-                    });
+                .then(begun -> position(request))
+                .run(done);
             return;
           }
           boolean isStart = isStart(state(), request);
@@ -234,18 +228,16 @@ record OffsetsAtLeader(ServerContext context) {
   }
 
   AtLeader<OffsetsChanged> mark(MarkRetries request) {
-    return done ->
-        RequestChecks.consumerGroup(request.getConsumerGroup())
-            .ifPresentOrElse(
-                why -> done.accept(new Answer.Refused<>(why)),
-                () -> change(Commands.of(request)).run(done));
+    return RequestChecks.consumerGroup(request.getConsumerGroup())
+        .map(AtLeader::<OffsetsChanged>refusing)
+        .orElseGet(() -> change(Commands.of(request)));
   }
 
   AtLeader<StoredFilters> setFilters(SetMemberFilters request) {
     try {
       FilterText.allOf(request.getFiltersList());
     } catch (IllegalArgumentException unknownKind) {
-      return done -> done.accept(new Answer.Refused<>(RpcError.invalid(unknownKind.getMessage())));
+      return AtLeader.refusing(RpcError.invalid(unknownKind.getMessage()));
     }
     AtLeader<StoredFilters> stored =
         done -> {
@@ -265,17 +257,7 @@ record OffsetsAtLeader(ServerContext context) {
             stored.run(done);
             return;
           }
-          propose(
-                  Commands.of(request),
-                  reply -> new Answer.Final<>(StoredFilters.getDefaultInstance()))
-              .run(
-                  answer -> {
-                    if (answer instanceof Answer.Final) {
-                      context.atReadPoint(stored).run(done);
-                    } else {
-                      done.accept(answer);
-                    }
-                  });
+          change(Commands.of(request)).then(changed -> context.atReadPoint(stored)).run(done);
         });
   }
 
@@ -322,7 +304,7 @@ record OffsetsAtLeader(ServerContext context) {
    */
   private <R> AtLeader<R> asOffsetGroup(String group, String topic, AtLeader<R> change) {
     AtLeader<R> checked = ifKindIsFree(group, topic, afterCatalogue(group, change));
-    return withRows(
+    return context.onCallThread(
         done -> {
           Optional<RpcError> refusal = RequestChecks.consumerGroup(group);
           if (refusal.isPresent()) {
@@ -334,27 +316,18 @@ record OffsetsAtLeader(ServerContext context) {
                 context,
                 group,
                 ConsumerGroupSettings.of(ConsumptionKind.OFFSET),
-                () -> withRows(checked).run(done));
+                () -> context.onCallThread(checked).run(done));
           }
         });
   }
 
   private <R> AtLeader<R> ifKindIsFree(String group, String topic, AtLeader<R> change) {
     var kinds = new ConsumerGroupKinds(context);
-    return done -> {
-      if (!kinds.isNeeded(group, topic, ConsumptionKind.OFFSET)) {
-        change.run(done);
-        return;
-      }
-      kinds.check(
-          group,
-          topic,
-          ConsumptionKind.OFFSET,
-          conflict ->
-              conflict.ifPresentOrElse(
-                  why -> done.accept(new Answer.Refused<>(ReplyMapper.refusal(why))),
-                  () -> withRows(change).run(done)));
-    };
+    return done ->
+        (kinds.isNeeded(group, topic, ConsumptionKind.OFFSET)
+                ? kinds.ifOfKindOffset(group, topic, context.onCallThread(change))
+                : change)
+            .run(done);
   }
 
   /**
@@ -375,7 +348,7 @@ record OffsetsAtLeader(ServerContext context) {
         var unused =
             new OffsetCalls(context.groups())
                 .takeKind(group)
-                .whenComplete((any, failure) -> withRows(change).run(done));
+                .whenComplete((any, failure) -> context.onCallThread(change).run(done));
       }
     };
   }
@@ -389,12 +362,6 @@ record OffsetsAtLeader(ServerContext context) {
         context
             .replica()
             .propose(command, outcome -> done.accept(LeaderCall.answer(outcome, answer)));
-  }
-
-  /** Continues on a thread that may read rows. */
-  private <R> AtLeader<R> withRows(AtLeader<R> next) {
-    return done ->
-        context.call(() -> next.run(done), full -> done.accept(new Answer.NotDone<>(full)));
   }
 
   private StateView state() {

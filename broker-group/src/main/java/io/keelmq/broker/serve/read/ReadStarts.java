@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.read;
 
-import io.keelmq.broker.serve.rpc.BaselineCheck;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
@@ -8,6 +7,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.ReadRequest;
+import io.keelmq.v1.SeekOffsetsRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,8 +31,12 @@ public final class ReadStarts {
     private final transient RpcError why;
 
     public InvalidRequest(Code code, String message) {
-      super(message);
-      this.why = new RpcError(code, message);
+      this(new RpcError(code, message));
+    }
+
+    public InvalidRequest(RpcError why) {
+      super(why.message());
+      this.why = why;
     }
 
     public RpcError why() {
@@ -42,12 +46,24 @@ public final class ReadStarts {
 
   private ReadStarts() {}
 
-  /** Refuses a request whose topic or consumer group is newer than its baseline. */
-  public static void require(BaselineCheck baseline) throws InvalidRequest {
-    Optional<RpcError> refusal = baseline.refusal();
+  /** Throws the refusal of a check, if there is one. */
+  public static void require(Optional<RpcError> refusal) throws InvalidRequest {
     if (refusal.isPresent()) {
-      throw new InvalidRequest(refusal.get().code(), refusal.get().message());
+      throw new InvalidRequest(refusal.get());
     }
+  }
+
+  /** Converts the targets of a seek to the start positions of a read. */
+  public static ReadRequest asRead(SeekOffsetsRequest request) {
+    var read = ReadRequest.newBuilder().setTopic(request.getTopic()).setFrom(request.getFrom());
+    request
+        .getTargetsList()
+        .forEach(
+            target ->
+                read.addQueuesBuilder()
+                    .setQueue(target.getQueue())
+                    .setFrom(target.hasFrom() ? target.getFrom() : request.getFrom()));
+    return read.build();
   }
 
   public static Topic topic(StateView state, String name) throws InvalidRequest {

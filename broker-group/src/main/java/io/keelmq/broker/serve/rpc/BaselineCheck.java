@@ -1,6 +1,5 @@
 package io.keelmq.broker.serve.rpc;
 
-import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Feature;
@@ -58,14 +57,9 @@ public final class BaselineCheck {
     if (guard.isEmpty() || isCheckedInLog()) {
       return proposal.apply(guarded(change));
     }
-    return done ->
-        context.atReadPoint(
-            () ->
-                refusal()
-                    .ifPresentOrElse(
-                        why -> done.accept(new Answer.Refused<>(why)),
-                        () -> proposal.apply(change).run(done)),
-            why -> done.accept(new Answer.NotDone<>(why)));
+    return context.atReadPoint(
+        done ->
+            refusal().map(AtLeader::<R>refusing).orElseGet(() -> proposal.apply(change)).run(done));
   }
 
   private boolean isCheckedInLog() {

@@ -81,6 +81,29 @@ public final class LeaderCall<Q, R> {
     default boolean isConclusive(Code refusal) {
       return refusal != Code.TOO_MANY_REQUESTS && refusal != Code.DISK_FULL;
     }
+
+    /** A call that ends with a refusal. */
+    static <R> AtLeader<R> refusing(RpcError why) {
+      return done -> done.accept(new Answer.Refused<>(why));
+    }
+
+    /** Continues with the response of this call. Any other answer ends the whole call. */
+    default <S> AtLeader<S> then(Function<R, AtLeader<S>> next) {
+      return done ->
+          run(
+              answer -> {
+                if (answer instanceof Answer.Final<R> first) {
+                  next.apply(first.response()).run(done);
+                } else {
+                  done.accept(answer.error());
+                }
+              });
+    }
+
+    /** Converts the response of this call. */
+    default <S> AtLeader<S> map(Function<R, Answer<S>> convert) {
+      return then(response -> done -> done.accept(convert.apply(response)));
+    }
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderCall.class);

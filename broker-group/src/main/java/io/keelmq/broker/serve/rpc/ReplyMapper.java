@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.rpc;
 
 import io.keelmq.broker.ProposalOutcome;
+import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -92,6 +93,13 @@ public final class ReplyMapper {
   /** Returns the error for a reply of a type that the command never returns. */
   public static RpcError unexpected(Reply reply) {
     return new RpcError(Code.INTERNAL, "the state machine answered " + reply);
+  }
+
+  /** The topic as a command has stored it. */
+  public static Answer<io.keelmq.broker.state.model.Topic> topicIn(Reply reply) {
+    return reply instanceof Reply.TopicSettings settings
+        ? new Answer.Final<>(settings.topic())
+        : new Answer.Refused<>(unexpected(reply));
   }
 
   /**

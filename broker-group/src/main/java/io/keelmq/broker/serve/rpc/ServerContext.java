@@ -5,19 +5,29 @@ import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.Leadership;
+import io.keelmq.broker.Proposal;
+import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
+import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.Reply;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.Origin;
+import io.keelmq.v1.log.LogCommand;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * What the calls of one broker group share. Immutable.
@@ -142,6 +152,11 @@ public record ServerContext(
     port.call(task, full);
   }
 
+  /** Continues a call on a thread that may read rows. It can be repeated if too many are queued. */
+  public <R> AtLeader<R> onCallThread(AtLeader<R> call) {
+    return done -> call(() -> call.run(done), full -> done.accept(new Answer.NotDone<>(full)));
+  }
+
   /**
    * Runs a task when this replica has applied everything that was acknowledged before, on a thread
    * that may read rows.
@@ -164,9 +179,43 @@ public record ServerContext(
   }
 
   /** Runs a call at a read point. A call that does not reach one can be repeated. */
-  public <R> LeaderCall.AtLeader<R> atReadPoint(LeaderCall.AtLeader<R> call) {
+  public <R> AtLeader<R> atReadPoint(AtLeader<R> call) {
+    return done -> atReadPoint(() -> call.run(done), why -> done.accept(new Answer.NotDone<>(why)));
+  }
+
+  /**
+   * Proposes a command, and responds with its reply unless that is a rejection.
+   *
+   * @param origin empty if the state machine recognizes repeats of the command without it
+   */
+  public AtLeader<Reply> propose(Origin origin, LogCommand command) {
     return done ->
-        atReadPoint(() -> call.run(done), why -> done.accept(new LeaderCall.Answer.NotDone<>(why)));
+        propose(
+            origin, command, outcome -> done.accept(LeaderCall.answer(outcome, Answer.Final::new)));
+  }
+
+  /** The same for a caller that judges the outcome itself. */
+  public void propose(Origin origin, LogCommand command, Consumer<ProposalOutcome> done) {
+    Optional<CommandOrigin> named =
+        origin.getId() == 0
+            ? Optional.empty()
+            : Optional.of(new CommandOrigin(origin.getId(), origin.getSequence()));
+    replica.propose(new Proposal(named, command, List.of(), done));
+  }
+
+  /** Proposes a command whose reply is {@link Reply.Done}, and then makes the response. */
+  public <R> AtLeader<R> change(Origin origin, LogCommand command, Supplier<R> response) {
+    return propose(origin, command)
+        .map(
+            reply ->
+                reply instanceof Reply.Done
+                    ? new Answer.Final<>(response.get())
+                    : new Answer.Refused<>(ReplyMapper.unexpected(reply)));
+  }
+
+  /** The same for a command that needs no origin. */
+  public <R> AtLeader<R> change(LogCommand command, Supplier<R> response) {
+    return change(Origin.getDefaultInstance(), command, response);
   }
 
   /** See {@link PortContext#callLater}. */

@@ -39,16 +39,13 @@ final class PopChecks {
    * @throws ReadStarts.InvalidRequest if any part of the request is invalid
    */
   static MessageFilter pop(PopRequest request) throws ReadStarts.InvalidRequest {
-    Optional<RpcError> invalid =
+    ReadStarts.require(
         names(request.getConsumerGroup(), request.getTopic())
             .or(() -> range("number of messages", request.getMaxMessages(), 1, MAX_MESSAGES))
             .or(() -> invisible(request.getInvisibleMillis(), Limits.MIN_INVISIBLE_MILLIS))
             .or(() -> range("wait in ms", request.getWaitMillis(), 0, MAX_WAIT_MILLIS))
             .or(() -> id("client id", request.getClientIdBytes(), Limits.MAX_CLIENT_ID))
-            .or(() -> id("attempt id", request.getAttemptIdBytes(), Limits.MAX_ATTEMPT_ID - 1));
-    if (invalid.isPresent()) {
-      throw new ReadStarts.InvalidRequest(invalid.get().code(), invalid.get().message());
-    }
+            .or(() -> id("attempt id", request.getAttemptIdBytes(), Limits.MAX_ATTEMPT_ID - 1)));
     var kind = request.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG;
     return MessageFilter.of(new FilterText(kind, request.getFilter()));
   }

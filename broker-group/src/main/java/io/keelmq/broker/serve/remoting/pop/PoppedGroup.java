@@ -9,6 +9,8 @@ import io.keelmq.broker.serve.polls.ReceiptHandle;
 import io.keelmq.broker.serve.polls.Settling;
 import io.keelmq.broker.serve.polls.SharedAcks;
 import io.keelmq.broker.serve.rpc.LeaderCall;
+import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -16,6 +18,7 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.v1.GetGroupUseResponse;
+import io.keelmq.v1.Origin;
 import io.keelmq.v1.PopsGrpc;
 import io.keelmq.v1.SettlePoppedRequest;
 import io.keelmq.v1.SettlePoppedResponse;
@@ -25,7 +28,6 @@ import io.keelmq.v1.log.AssignPops;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /** One broker group, with the work of its leader for POP consumers. Thread-safe. */
@@ -50,10 +52,10 @@ record PoppedGroup(
    * A late settlement counts unless another consumer has the message. The client does not send one
    * after its invisible time, so the delay is the cluster's.
    */
-  LeaderCall.AtLeader<SettlePoppedResponse> settling(SettlePoppedRequest request) {
+  AtLeader<SettlePoppedResponse> settling(SettlePoppedRequest request) {
     Optional<RpcError> invalid = PopChecks.settlement(request);
     if (invalid.isPresent()) {
-      return refusing(invalid.get());
+      return AtLeader.refusing(invalid.get());
     }
     var settling =
         new Settling<>(
@@ -68,39 +70,27 @@ record PoppedGroup(
             // Only push consumers pop, and they send acknowledgements asynchronously.
             /* inBackground= */ true,
             results -> results.stream().allMatch(result -> result.handle().isPresent()));
-    return done -> settling.run(answer -> done.accept(settled(answer)));
+    return settling.map(
+        all ->
+            all
+                ? new Answer.Final<>(SettlePoppedResponse.getDefaultInstance())
+                : new Answer.Refused<>(Settling.NOT_SETTLED));
   }
 
-  private static LeaderCall.Answer<SettlePoppedResponse> settled(
-      LeaderCall.Answer<Boolean> answer) {
-    if (!(answer instanceof LeaderCall.Answer.Final<Boolean> all)) {
-      return answer.error();
-    }
-    return all.response()
-        ? new LeaderCall.Answer.Final<>(SettlePoppedResponse.getDefaultInstance())
-        : new LeaderCall.Answer.Refused<>(Settling.NOT_SETTLED);
-  }
-
-  LeaderCall.AtLeader<StartPoppingResponse> starting(StartPoppingRequest request) {
+  AtLeader<StartPoppingResponse> starting(StartPoppingRequest request) {
     return atReadPoint(
         RequestChecks.consumerGroup(request.getConsumerGroup()),
-        done -> assignPops(request.getConsumerGroup(), done));
+        context
+            .propose(
+                Origin.getDefaultInstance(),
+                Commands.of(AssignPops.newBuilder().setConsumerGroup(request.getConsumerGroup())))
+            .map(reply -> new Answer.Final<>(StartPoppingResponse.getDefaultInstance())));
   }
 
-  private void assignPops(
-      String consumerGroup, Consumer<LeaderCall.Answer<StartPoppingResponse>> done) {
-    var started = new LeaderCall.Answer.Final<>(StartPoppingResponse.getDefaultInstance());
-    context
-        .replica()
-        .propose(
-            Commands.of(AssignPops.newBuilder().setConsumerGroup(consumerGroup)),
-            outcome -> done.accept(LeaderCall.answer(outcome, reply -> started)));
-  }
-
-  LeaderCall.AtLeader<GetGroupUseResponse> findingUse(String consumerGroup) {
+  AtLeader<GetGroupUseResponse> findingUse(String consumerGroup) {
     return atReadPoint(
         RequestChecks.consumerGroup(consumerGroup),
-        done -> done.accept(new LeaderCall.Answer.Final<>(use(consumerGroup))));
+        done -> done.accept(new Answer.Final<>(use(consumerGroup))));
   }
 
   private GetGroupUseResponse use(String consumerGroup) {
@@ -117,15 +107,10 @@ record PoppedGroup(
     return use.build();
   }
 
-  private <R> LeaderCall.AtLeader<R> atReadPoint(
-      Optional<RpcError> invalid, LeaderCall.AtLeader<R> work) {
+  private <R> AtLeader<R> atReadPoint(Optional<RpcError> invalid, AtLeader<R> work) {
     if (invalid.isPresent()) {
-      return refusing(invalid.get());
+      return AtLeader.refusing(invalid.get());
     }
-    return context.atReadPoint(done -> work.run(done));
-  }
-
-  private static <R> LeaderCall.AtLeader<R> refusing(RpcError why) {
-    return done -> done.accept(new LeaderCall.Answer.Refused<>(why));
+    return context.atReadPoint(work);
   }
 }
