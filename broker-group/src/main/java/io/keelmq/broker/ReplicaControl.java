@@ -2,6 +2,7 @@ package io.keelmq.broker;
 
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.v1.ReplicaPlan;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +20,33 @@ public interface ReplicaControl {
 
     public Plan {
       members = List.copyOf(members);
+    }
+
+    public static Plan of(ReplicaPlan plan) {
+      return new Plan(
+          plan.getClusterId(),
+          plan.getBrokerGroup(),
+          plan.getMembersList().stream()
+              .map(
+                  member ->
+                      new Member(
+                          member.getNode(),
+                          member.getRaftAddress(),
+                          member.getIncarnation(),
+                          member.getClientAddress()))
+              .toList());
+    }
+
+    public ReplicaPlan toProto() {
+      var plan = ReplicaPlan.newBuilder().setClusterId(clusterId).setBrokerGroup(brokerGroup);
+      for (Member member : members) {
+        plan.addMembersBuilder()
+            .setNode(member.node())
+            .setRaftAddress(member.raftAddress())
+            .setIncarnation(member.incarnation())
+            .setClientAddress(member.clientAddress());
+      }
+      return plan.build();
     }
 
     /**
@@ -45,8 +73,8 @@ public interface ReplicaControl {
     }
   }
 
-  /** The end of a peer's log, as the leader knows it. */
-  record Peer(String peerId, long nextIndex, boolean alive) {}
+  /** Another member, and whether it answers the leader. */
+  record Peer(String peerId, boolean alive) {}
 
   /**
    * The status of a replica.

@@ -77,6 +77,7 @@ class ArchitectureTest {
           broker.state.topics           broker.state.model broker.state.rows broker.state.table
 
           broker                        broker.state.codec broker.state.machine broker.state.model
+          broker                        v1
           broker.memory
           broker.sizes                  broker broker.state.machine broker.state.model
 
@@ -85,7 +86,7 @@ class ArchitectureTest {
           broker.replica                broker.replica.replication broker.replica.retention
           broker.replica                broker.replica.snapshot broker.state.machine
           broker.replica                broker.state.model broker.state.store common failpoint
-          broker.replica                broker.state.codec raftlog raftlog.disk server server.tls
+          broker.replica                broker.state.codec raftlog raftlog.disk server server.tls v1
           broker.replica.datadir        broker broker.state.model broker.state.store common
           broker.replica.datadir        failpoint raftlog raftlog.disk server
           broker.replica.jraft          access broker broker.memory broker.replica.datadir
@@ -93,7 +94,7 @@ class ArchitectureTest {
           broker.replica.jraft          broker.replica.retention broker.replica.snapshot
           broker.replica.jraft          broker.state.codec common raftlog server server.tls
           broker.replica.membership     broker broker.replica.datadir broker.state.machine
-          broker.replica.membership     access broker.state.model common raftlog.disk server
+          broker.replica.membership     access broker.state.model common raftlog.disk server v1
           broker.replica.replication    broker broker.memory broker.replica.datadir
           broker.replica.replication    broker.state.codec broker.state.machine broker.state.model
           broker.replica.replication    broker.state.store broker.state.table common raftlog
@@ -104,7 +105,7 @@ class ArchitectureTest {
           broker.replica.retention      broker.state.store broker.state.table failpoint raftlog
           broker.replica.snapshot       broker broker.replica.datadir broker.replica.replication
           broker.replica.snapshot       broker.state.model common failpoint raftlog raftlog.disk
-          broker.replica.snapshot       server
+          broker.replica.snapshot       server v1
 
           broker.serve
           broker.serve.access           access broker broker.serve.cluster broker.serve.rpc

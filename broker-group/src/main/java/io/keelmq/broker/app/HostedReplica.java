@@ -13,7 +13,6 @@ import io.keelmq.broker.operate.peers.JoinAgent;
 import io.keelmq.broker.operate.peers.LevelWatch;
 import io.keelmq.broker.operate.peers.QuorumProbe;
 import io.keelmq.broker.operate.peers.RegistryAgent;
-import io.keelmq.broker.operate.peers.ReplicaJoiner;
 import io.keelmq.broker.operate.peers.ReplicaReports;
 import io.keelmq.broker.replica.DamagedFolder;
 import io.keelmq.broker.replica.RaftReplica;
@@ -314,10 +313,8 @@ final class HostedReplica {
             naming(port.memberCalls()),
             process.scheduler(),
             process.timing());
-    var joiner = new ReplicaJoiner(open.membership(), identity.clientAddress());
-    var joining =
-        new BlockingPoll(
-            "join", servers.port(), 1, new JoinAgent(port.routes(), joiner, peers)::poll);
+    var joiner = new JoinAgent(port.routes(), open.membership(), identity.clientAddress(), peers);
+    var joining = new BlockingPoll("join", servers.port(), 1, joiner::poll);
     var diskReports = new DiskReports(options.node(), name, open, open, peers);
     var digests =
         new DigestWatch(options.node(), open, open, new OwnStatus(identity, open, open), peers);
@@ -521,7 +518,7 @@ final class HostedReplica {
     return replica
         .filter(open -> open.leadership().role() == Leadership.Role.UNINITIALIZED)
         .flatMap(open -> open.membership().arrival())
-        .filter(arrival -> arrival.incarnation() == 0 && arrival.clusterId().isEmpty())
+        .filter(arrival -> arrival.getIncarnation() == 0 && arrival.getClusterId().isEmpty())
         .isPresent();
   }
 

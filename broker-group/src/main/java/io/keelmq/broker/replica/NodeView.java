@@ -101,7 +101,7 @@ final class NodeView implements SnapshotTrigger.Raft {
       alive.addAll(leader.listAliveLearners());
       return Stream.concat(leader.listPeers().stream(), leader.listLearners().stream())
           .filter(peer -> !peer.equals(self))
-          .map(peer -> new Peer(peer.toString(), 0, alive.contains(peer)))
+          .map(peer -> new Peer(peer.toString(), alive.contains(peer)))
           .toList();
     } catch (IllegalStateException e) {
       // The replica lost leadership in between.

@@ -12,6 +12,9 @@ import io.keelmq.broker.replica.membership.MembershipDriver;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.failpoint.Failpoint;
+import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.JoinReplicaRequest;
+import io.keelmq.v1.JoinReplicaResponse;
 import io.keelmq.v1.log.LogCommand;
 import java.io.IOException;
 import java.time.Duration;
@@ -128,13 +131,12 @@ final class ReplicaMembership implements Membership {
   }
 
   @Override
-  public Optional<Arrival> arrival() {
+  public Optional<JoinReplicaRequest> arrival() {
     Optional<ReplicaIdentity> identity = folder.identity();
     if (identity.isEmpty() || identity.get().stage() == Stage.EMPTIED) {
-      var self = new Member(options.node(), options.raftAdvertised(), 0, "");
+
       String cluster = identity.map(emptied -> emptied.plan().clusterId()).orElse("");
-      return Optional.of(
-          new Arrival(cluster, options.brokerGroup(), self, bootId, 0, false, options.version()));
+      return Optional.of(newArrival(cluster).build());
     }
     Optional<RaftMember> member = running.get();
     if (member.isEmpty()) {
@@ -147,30 +149,39 @@ final class ReplicaMembership implements Membership {
     // Until the identity records that the log must exist, its entries do not count.
     long durable = identity.get().hasJoined() ? folder.log().durableLast() : 0;
     return Optional.of(
-        new Arrival(
-            identity.get().plan().clusterId(),
-            options.brokerGroup(),
-            identity.get().self(),
-            bootId,
-            durable,
-            member.get().startedAsLearner(),
-            options.version()));
+        newArrival(identity.get().plan().clusterId())
+            .setIncarnation(identity.get().self().incarnation())
+            .setDurableIndex(durable)
+            .setStartedAsLearner(member.get().startedAsLearner())
+            .build());
+  }
+
+  private JoinReplicaRequest.Builder newArrival(String clusterId) {
+    return JoinReplicaRequest.newBuilder()
+        .setClusterId(clusterId)
+        .setBrokerGroup(options.brokerGroup())
+        .setNode(options.node())
+        .setRaftAddress(options.raftAdvertised())
+        .setBootId(bootId)
+        .setSoftwareVersion(options.version().software())
+        .setFeatureLevelLeast(options.version().levels().least())
+        .setFeatureLevelMost(options.version().levels().most());
   }
 
   @Override
-  public void take(Place place) throws Refused {
+  public void take(JoinReplicaResponse place) throws Refused {
     note = Optional.empty();
     // A replica without data must know this before it opens its Raft port.
-    parts.peers().groupHasLevel(place.level());
+    parts.peers().groupHasLevel(place.getFeatureLevel());
     Optional<ReplicaIdentity> identity = folder.identity();
     if (identity.isEmpty() || identity.get().stage() == Stage.EMPTIED) {
       Failpoint.INCARNATION_GIVEN.hit();
-      rejoin.as(place.plan());
+      rejoin.as(Plan.of(place.getPlan()));
       return;
     }
-    lag.answered(place.appliedIndex(), storedIndex());
+    lag.answered(place.getAppliedIndex(), storedIndex());
     int own = identity.get().self().incarnation();
-    if (place.incarnation() == own || identity.get().stage() == Stage.REPLACED) {
+    if (place.getIncarnation() == own || identity.get().stage() == Stage.REPLACED) {
       return;
     }
     try {
@@ -183,7 +194,8 @@ final class ReplicaMembership implements Membership {
         .accept(
             new IllegalStateException(
                 "incarnation %d of node %s was replaced in group %s by %d; start it again: it quarantines this folder and rejoins as a new incarnation"
-                    .formatted(own, options.node(), options.brokerGroup(), place.incarnation())));
+                    .formatted(
+                        own, options.node(), options.brokerGroup(), place.getIncarnation())));
   }
 
   @Override
@@ -192,7 +204,7 @@ final class ReplicaMembership implements Membership {
   }
 
   @Override
-  public CompletableFuture<ProposalOutcome> arrive(Arrival arrival) {
+  public CompletableFuture<ProposalOutcome> arrive(JoinReplicaRequest arrival) {
     return running
         .get()
         .map(member -> member.members().arrive(arrival))
@@ -200,30 +212,30 @@ final class ReplicaMembership implements Membership {
   }
 
   @Override
-  public Place place(Arrival arrival) throws Refused {
+  public JoinReplicaResponse place(JoinReplicaRequest arrival) throws Refused {
     ReplicaIdentity own = folder.identity().orElseThrow();
-    String node = arrival.self().node();
-    long applied = parts.view().applied().index();
-    int level = parts.view().features().level();
+    String node = arrival.getNode();
+    var place =
+        JoinReplicaResponse.newBuilder()
+            .setAppliedIndex(parts.view().applied().index())
+            .setFeatureLevel(parts.view().features().level());
     Optional<MemberRecord> found = parts.view().member(node);
     if (found.isEmpty()) {
       // No member has joined or left since the group was created.
-      return new Place(
-          own.plan(),
-          own.member(node).map(Member::incarnation).orElse(arrival.incarnation()),
-          applied,
-          level);
+      int planned = own.member(node).map(Member::incarnation).orElse(arrival.getIncarnation());
+      return place.setPlan(own.plan().toProto()).setIncarnation(planned).build();
     }
     MemberRecord memberRecord = found.get();
     boolean overtaken =
-        arrival.incarnation() == 0
-            && (memberRecord.joining() == 0 || memberRecord.bootId() != arrival.bootId());
+        arrival.getIncarnation() == 0
+            && (memberRecord.joining() == 0 || memberRecord.bootId() != arrival.getBootId());
     if (overtaken) {
       throw new Refused(
           Refused.Reason.PRECONDITION,
           "another process of node %s asked later; if two are running, stop one".formatted(node));
     }
-    boolean votes = arrival.incarnation() != 0 && arrival.incarnation() == memberRecord.voting();
+    boolean votes =
+        arrival.getIncarnation() != 0 && arrival.getIncarnation() == memberRecord.voting();
     int incarnation =
         votes || memberRecord.joining() == 0 ? memberRecord.voting() : memberRecord.joining();
     var members = new ArrayList<Member>();
@@ -234,11 +246,8 @@ final class ReplicaMembership implements Membership {
         members.add(new Member(each.node(), each.raftAddress(), shown, each.clientAddress()));
       }
     }
-    return new Place(
-        new Plan(own.plan().clusterId(), own.plan().brokerGroup(), members),
-        incarnation,
-        applied,
-        level);
+    var plan = new Plan(own.plan().clusterId(), own.plan().brokerGroup(), members);
+    return place.setPlan(plan.toProto()).setIncarnation(incarnation).build();
   }
 
   @Override
@@ -251,7 +260,7 @@ final class ReplicaMembership implements Membership {
   }
 
   @Override
-  public CompletableFuture<List<Standing>> standings() {
+  public CompletableFuture<List<GroupReplica>> standings() {
     return running.get().map(member -> member.members().standings()).orElseGet(this::notRunning);
   }
 

@@ -120,8 +120,8 @@ class DamageRepairTest {
     assertTrue(Files.exists(folder.resolve("set-aside-1").resolve("identity")));
     // It asks to join the same cluster as an empty replica.
     var arrival = replica.membership().arrival().orElseThrow();
-    assertEquals("c1", arrival.clusterId());
-    assertEquals(0, arrival.incarnation());
+    assertEquals("c1", arrival.getClusterId());
+    assertEquals(0, arrival.getIncarnation());
     replica.close();
   }
 

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.Leadership;
-import io.keelmq.broker.Membership;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Peer;
@@ -17,6 +16,7 @@ import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Progress;
+import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.log.LogCommand;
 import java.nio.file.Path;
 import java.util.List;
@@ -79,7 +79,7 @@ class MemberChangeTest {
       var announce =
           TestCommands.announceReplica("n2", second.raftAddress(), second.clientAddress(), true);
       done(change(cluster, announce, false));
-      cluster.joinUntil(() -> cluster.phase("n2") == Membership.Phase.CATCHING_UP);
+      cluster.joinUntil(() -> cluster.phase("n2") == MemberStage.CATCHING_UP);
       cluster.close("n1");
       cluster.open("n1");
 
@@ -102,7 +102,7 @@ class MemberChangeTest {
               TestCommands.announceReplica(
                   "n4", fourth.raftAddress(), fourth.clientAddress(), true),
               false));
-      cluster.joinUntil(() -> cluster.phase("n4") == Membership.Phase.CATCHING_UP);
+      cluster.joinUntil(() -> cluster.phase("n4") == MemberStage.CATCHING_UP);
       long index = cluster.send("read at the learner").index();
       cluster.joinUntil(() -> cluster.replica("n4").state().applied().index() >= index);
 

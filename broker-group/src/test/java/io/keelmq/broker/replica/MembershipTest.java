@@ -21,8 +21,10 @@ import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.replica.datadir.IdentityFile;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity.Stage;
 import io.keelmq.broker.replica.datadir.VoteFile;
+import io.keelmq.broker.serve.api.testing.Arrivals;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.v1.JoinReplicaRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -124,17 +126,17 @@ class MembershipTest {
       var arrival = cluster.withClientAddress(wiped, replica.membership().arrival().orElseThrow());
       cluster.until(() -> assertOutcome(cluster.leader().membership(), arrival).isPresent());
 
-      int given = cluster.leader().membership().place(arrival).incarnation();
+      int given = cluster.leader().membership().place(arrival).getIncarnation();
       assertOutcome(cluster.leader().membership(), arrival);
 
-      assertEquals(given, cluster.leader().membership().place(arrival).incarnation());
+      assertEquals(given, cluster.leader().membership().place(arrival).getIncarnation());
       assertEquals(given, cluster.joinUntilVoter(wiped).voting());
     }
   }
 
   /** Checks the outcome; empty while the previous incarnation still seems to answer. */
   private static Optional<ProposalOutcome> assertOutcome(
-      Membership leader, Membership.Arrival arrival) throws Exception {
+      Membership leader, JoinReplicaRequest arrival) throws Exception {
     try {
       ProposalOutcome outcome =
           leader.arrive(arrival).get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
@@ -316,18 +318,14 @@ class MembershipTest {
       assertFalse(cluster.replica("n9").status().started());
 
       var member = cluster.plan().members().get(0);
-      var elsewhere =
-          new Membership.Arrival(
-              "another", cluster.plan().brokerGroup(), member, 1, 0, false, VERSION);
+      var elsewhere = Arrivals.of("another", cluster.plan().brokerGroup(), member, VERSION).build();
       var moved =
-          new Membership.Arrival(
-              "",
-              cluster.plan().brokerGroup(),
-              new Member(member.node(), stranger.raftAddress(), 0, stranger.clientAddress()),
-              1,
-              0,
-              false,
-              VERSION);
+          Arrivals.of(
+                  "",
+                  cluster.plan().brokerGroup(),
+                  new Member(member.node(), stranger.raftAddress(), 0, stranger.clientAddress()),
+                  VERSION)
+              .build();
       assertEquals(Refused.Reason.IDENTITY_MISMATCH, refusal(cluster, elsewhere).reason());
       assertEquals(Refused.Reason.IDENTITY_MISMATCH, refusal(cluster, moved).reason());
       assertTrue(refusal(cluster, moved).getMessage().contains("cannot move"));
@@ -347,7 +345,7 @@ class MembershipTest {
     return cluster;
   }
 
-  private static Refused refusal(ReplicaCluster cluster, Membership.Arrival arrival) {
+  private static Refused refusal(ReplicaCluster cluster, JoinReplicaRequest arrival) {
     var failure =
         assertThrows(
             ExecutionException.class,

@@ -12,7 +12,6 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.ReplicatorOptions;
 import com.alipay.sofa.jraft.util.ThreadId;
 import com.alipay.sofa.jraft.util.Utils;
-import io.keelmq.broker.Membership;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReadPoint;
@@ -34,6 +33,9 @@ import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.Progress;
+import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.JoinReplicaRequest;
+import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.log.LogCommand;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -156,7 +158,7 @@ public final class ReplicaCluster implements AutoCloseable {
   /** Runs one round of the join agents of all running replicas, without the network. */
   void join() throws Exception {
     for (var each : running.entrySet()) {
-      Optional<Membership.Arrival> arrival = each.getValue().membership().arrival();
+      Optional<JoinReplicaRequest> arrival = each.getValue().membership().arrival();
       Optional<RaftReplica> leader =
           running.values().stream().filter(one -> one.leadership().isLeader()).findFirst();
       if (arrival.isPresent() && leader.isPresent()) {
@@ -165,7 +167,7 @@ public final class ReplicaCluster implements AutoCloseable {
     }
   }
 
-  private void join(RaftReplica replica, Membership.Arrival arrival, RaftReplica leader)
+  private void join(RaftReplica replica, JoinReplicaRequest arrival, RaftReplica leader)
       throws Exception {
     try {
       var outcome = leader.membership().arrive(arrival).get(DEADLINE_SECONDS, SECONDS);
@@ -178,8 +180,10 @@ public final class ReplicaCluster implements AutoCloseable {
       }
     } catch (ExecutionException e) {
       replica.membership().notTaken(e.getCause().getMessage());
-      if (arrival.incarnation() == 0) {
-        expireContact(leader, arrival.self());
+      if (arrival.getIncarnation() == 0) {
+        expireContact(
+            leader,
+            new Member(arrival.getNode(), arrival.getRaftAddress(), 0, arrival.getClientAddress()));
       }
     } catch (ReplicaControl.Refused e) {
       replica.membership().notTaken(e.getMessage());
@@ -217,16 +221,8 @@ public final class ReplicaCluster implements AutoCloseable {
     return field;
   }
 
-  Membership.Arrival withClientAddress(String node, Membership.Arrival arrival) {
-    var self = arrival.self();
-    return new Membership.Arrival(
-        arrival.clusterId(),
-        arrival.brokerGroup(),
-        new Member(self.node(), self.raftAddress(), self.incarnation(), "client-of-" + node + ":1"),
-        arrival.bootId(),
-        arrival.durableIndex(),
-        arrival.startedAsLearner(),
-        arrival.version());
+  JoinReplicaRequest withClientAddress(String node, JoinReplicaRequest arrival) {
+    return arrival.toBuilder().setClientAddress("client-of-" + node + ":1").build();
   }
 
   /** Repeats the join rounds until the condition is true. */
@@ -265,17 +261,17 @@ public final class ReplicaCluster implements AutoCloseable {
     until(
         () -> {
           // Repeats the report, because there may have been no leader to receive it.
-          if (probes.getAndIncrement() % 60 == 0 && phase(node) == Membership.Phase.JOINING) {
+          if (probes.getAndIncrement() % 60 == 0 && phase(node) == MemberStage.JOINING) {
             join();
           }
-          return phase(node) == Membership.Phase.CATCHING_UP;
+          return phase(node) == MemberStage.CATCHING_UP;
         });
   }
 
-  Membership.Phase phase(String node) throws Exception {
+  MemberStage phase(String node) throws Exception {
     return leader().membership().standings().get(DEADLINE_SECONDS, SECONDS).stream()
-        .filter(standing -> standing.member().node().equals(node))
-        .map(Membership.Standing::phase)
+        .filter(standing -> standing.getNode().equals(node))
+        .map(GroupReplica::getStage)
         .findFirst()
         .orElse(null);
   }

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -206,7 +207,7 @@ class RestoredFoldersTest {
         cluster.send(20);
         cluster.snapshotTwice(replica);
 
-        assertNotEquals(lent.about().index(), replica.snapshotStatus().index());
+        assertNotEquals(lent.header().getIndex(), replica.snapshotStatus().index());
         copy(lent, folder.resolve("backup"));
       }
       assertEquals(
@@ -221,15 +222,15 @@ class RestoredFoldersTest {
       RaftReplica replica = cluster.group.leader();
       long first;
       try (SnapshotCopy lent = lend(replica)) {
-        first = lent.about().index();
+        first = lent.header().getIndex();
       }
 
       try (SnapshotCopy again = lend(replica)) {
-        assertEquals(first, again.about().index());
+        assertEquals(first, again.header().getIndex());
       }
       cluster.send(1);
       try (SnapshotCopy newer = lend(replica)) {
-        assertTrue(newer.about().index() > first);
+        assertTrue(newer.header().getIndex() > first);
       }
     }
   }
@@ -273,26 +274,26 @@ class RestoredFoldersTest {
     Files.createDirectories(backup.resolve("db"));
     Files.createDirectories(backup.resolve("log"));
     var files = new ArrayList<BackupManifest.Entry>();
-    for (SnapshotCopy.File file : lent.files()) {
-      var bytes = ByteBuffer.allocate((int) file.bytes());
+    for (var file : lent.header().getFilesList()) {
+      var bytes = ByteBuffer.allocate((int) file.getBytes());
       lent.read(file, 0, bytes);
-      Files.write(backup.resolve(file.name()), bytes.array());
+      Files.write(backup.resolve(file.getName()), bytes.array());
       files.add(
           new BackupManifest.Entry(
-              file.name(),
-              file.bytes(),
-              file.checksum(),
-              file.content()
-                  .map(held -> new BackupManifest.Content(held.lastIndex(), held.checksum()))));
+              file.getName(),
+              file.getBytes(),
+              file.getCrc32C(),
+              Optional.of(new BackupManifest.Content(file.getLastIndex(), file.getContentCrc32C()))
+                  .filter(content -> file.getSealed())));
     }
-    var about = lent.about();
+    var about = lent.header();
     new BackupManifest(
-            about.clusterId(),
-            about.brokerGroup(),
+            about.getClusterId(),
+            about.getBrokerGroup(),
             "n1",
             "1",
-            about.index(),
-            about.term(),
+            about.getIndex(),
+            about.getTerm(),
             0,
             files)
         .write(backup);

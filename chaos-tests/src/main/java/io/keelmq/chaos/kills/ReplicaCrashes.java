@@ -130,7 +130,7 @@ public final class ReplicaCrashes extends CrashScenario {
     boolean emptied;
     try (var one = new OneReplica(data, port)) {
       emptied =
-          one.replica().membership().arrival().filter(all -> all.incarnation() == 0).isPresent();
+          one.replica().membership().arrival().filter(all -> all.getIncarnation() == 0).isPresent();
       if (!emptied) {
         // The quarantine was not announced yet, so the replica is unchanged.
         one.lead();

@@ -1,10 +1,10 @@
 package io.keelmq.chaos.kills;
 
-import io.keelmq.broker.Membership.Place;
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.replica.DamagedFolder;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.local.Waiting;
+import io.keelmq.v1.JoinReplicaResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -118,6 +118,12 @@ final class ReplicaScript {
   }
 
   static void join(OneReplica one, int port) throws Refused {
-    one.replica().membership().take(new Place(OneReplica.plan(port, GIVEN), GIVEN, 0, 0));
+    one.replica()
+        .membership()
+        .take(
+            JoinReplicaResponse.newBuilder()
+                .setPlan(OneReplica.plan(port, GIVEN).toProto())
+                .setIncarnation(GIVEN)
+                .build());
   }
 }

@@ -1,6 +1,8 @@
 package io.keelmq.broker.operate.peers;
 
 import io.grpc.StatusRuntimeException;
+import io.keelmq.broker.Membership;
+import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.common.StatusDetails;
@@ -32,18 +34,21 @@ public final class JoinAgent {
   private static final long JOIN_MILLIS = 5_000;
 
   private final KnownRoutes routes;
-  private final Joiner joiner;
+  private final Membership membership;
+  private final String clientAddress;
   private final Peers peers;
   private String lastRefusal = "";
 
-  public JoinAgent(KnownRoutes routes, Joiner joiner, Peers peers) {
+  public JoinAgent(KnownRoutes routes, Membership membership, String clientAddress, Peers peers) {
     this.routes = routes;
-    this.joiner = joiner;
+    this.membership = membership;
+    this.clientAddress = clientAddress;
     this.peers = peers;
   }
 
   public void poll() {
-    Optional<JoinReplicaRequest> request = joiner.request();
+    Optional<JoinReplicaRequest> request =
+        membership.arrival().map(own -> own.toBuilder().setClientAddress(clientAddress).build());
     if (request.isEmpty()) {
 
       lastRefusal = "";
@@ -63,7 +68,7 @@ public final class JoinAgent {
             Peers.await(
                 peers.call(
                     name, address, AdminGrpc.getJoinReplicaMethod(), request.get(), JOIN_MILLIS));
-        joiner.answered(answer);
+        take(answer);
         lastRefusal = "";
         return;
       } catch (StatusRuntimeException e) {
@@ -78,6 +83,14 @@ public final class JoinAgent {
       }
     }
     refused(noLeader(group.get(), addresses));
+  }
+
+  private void take(JoinReplicaResponse place) {
+    try {
+      membership.take(place);
+    } catch (Refused refused) {
+      membership.notTaken(refused.getMessage());
+    }
   }
 
   /** Advises a restore only if most voters run with empty folders: a network fault needs none. */
@@ -97,7 +110,7 @@ public final class JoinAgent {
   }
 
   private void refused(String why) {
-    joiner.refused(why);
+    membership.notTaken(why);
     // Log a repeated reason only once.
     if (!why.equals(lastRefusal)) {
       log.warn("not a member of the group yet, trying again every second: {}", why);

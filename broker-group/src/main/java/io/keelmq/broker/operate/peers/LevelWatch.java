@@ -1,6 +1,6 @@
 package io.keelmq.broker.operate.peers;
 
-import io.keelmq.broker.Membership.Standing;
+
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaControl.Plan;
@@ -46,9 +46,8 @@ public final class LevelWatch {
         .thenAccept(
             all ->
                 all.stream()
-                    .map(Standing::member)
-                    .filter(member -> !member.node().equals(node))
-                    .forEach(member -> ask(member.clientAddress(), plan)));
+                    .filter(member -> !member.getNode().equals(node))
+                    .forEach(member -> ask(member.getClientAddress(), plan)));
   }
 
   private void ask(String address, Plan plan) {

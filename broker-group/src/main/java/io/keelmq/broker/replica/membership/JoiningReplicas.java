@@ -1,7 +1,7 @@
 package io.keelmq.broker.replica.membership;
 
-import io.keelmq.broker.Membership.Arrival;
 import io.keelmq.broker.replica.membership.MembershipPlanner.Heard;
+import io.keelmq.v1.JoinReplicaRequest;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -40,19 +40,19 @@ final class JoiningReplicas {
     reports.clear();
   }
 
-  void hear(Arrival arrival, long committedIndex) {
-    LastReport before = reports.get(arrival.self().node());
-    boolean same = before != null && before.incarnation() == arrival.incarnation();
+  void hear(JoinReplicaRequest arrival, long committedIndex) {
+    LastReport before = reports.get(arrival.getNode());
+    boolean same = before != null && before.incarnation() == arrival.getIncarnation();
     boolean caughtUp =
-        same && before.targetIndex() > 0 && arrival.durableIndex() >= before.targetIndex();
+        same && before.targetIndex() > 0 && arrival.getDurableIndex() >= before.targetIndex();
     reports.put(
-        arrival.self().node(),
+        arrival.getNode(),
         new LastReport(
-            arrival.incarnation(),
-            arrival.durableIndex(),
+            arrival.getIncarnation(),
+            arrival.getDurableIndex(),
             committedIndex,
             caughtUp,
-            arrival.startedAsLearner(),
+            arrival.getStartedAsLearner(),
             nanos.getAsLong()));
   }
 

@@ -3,7 +3,6 @@ package io.keelmq.broker.replica.membership;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.Leadership;
-import io.keelmq.broker.Membership.Arrival;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Refused;
@@ -12,6 +11,7 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.v1.JoinReplicaRequest;
 import io.keelmq.v1.log.RaiseFeatureLevel;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -98,9 +98,10 @@ public final class LevelDriver {
   }
 
   /** Why a joining replica is refused; empty if it may join. */
-  Optional<Refused> refusal(Arrival arrival) {
+  Optional<Refused> refusal(JoinReplicaRequest arrival) {
     var group = state.features();
-    if (arrival.version().levels().covers(group.level())) {
+    var levels = LevelRange.reported(arrival.getFeatureLevelLeast(), arrival.getFeatureLevelMost());
+    if (levels.covers(group.level())) {
       return Optional.empty();
     }
     return Optional.of(
@@ -108,8 +109,8 @@ public final class LevelDriver {
             Refused.Reason.PRECONDITION,
             "%s has %s; the group runs at level %d%s: start it with a version that supports this"
                 .formatted(
-                    arrival.self().node(),
-                    arrival.version(),
+                    arrival.getNode(),
+                    new ReplicaVersion(arrival.getSoftwareVersion(), levels),
                     group.level(),
                     group.raisedBy().isEmpty()
                         ? ""

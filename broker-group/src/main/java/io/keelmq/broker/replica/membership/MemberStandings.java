@@ -1,11 +1,11 @@
 package io.keelmq.broker.replica.membership;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.keelmq.broker.Membership.Phase;
-import io.keelmq.broker.Membership.Standing;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
+import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.MemberStage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -15,50 +15,57 @@ final class MemberStandings {
 
   private MemberStandings() {}
 
-  static List<Standing> of(
+  static List<GroupReplica> of(
       List<MemberRecord> memberRecords,
       Set<PeerId> learners,
       Set<PeerId> alive,
       JoiningReplicas words) {
-    var standings = new ArrayList<Standing>();
+    var standings = new ArrayList<GroupReplica>();
     for (MemberRecord memberRecord : memberRecords) {
       PeerId joining = MembershipPlanner.peer(memberRecord, memberRecord.joining());
       boolean answers =
           alive.contains(joining)
               || alive.contains(MembershipPlanner.peer(memberRecord, memberRecord.voting()));
       standings.add(
-          new Standing(
-              new Member(
-                  memberRecord.node(),
-                  memberRecord.raftAddress(),
-                  memberRecord.voting(),
-                  memberRecord.clientAddress()),
-              phase(memberRecord, learners.contains(joining)),
-              memberRecord.joining(),
-              answers,
-              words.durableIndex(memberRecord.node(), memberRecord.joining()),
-              memberRecord.staysLearner()));
+          GroupReplica.newBuilder()
+              .setNode(memberRecord.node())
+              .setStage(stage(memberRecord, learners.contains(joining)))
+              .setRaftAddress(memberRecord.raftAddress())
+              .setClientAddress(memberRecord.clientAddress())
+              .setIncarnation(memberRecord.voting())
+              .setJoiningIncarnation(memberRecord.joining())
+              .setAlive(answers)
+              .setDurableIndex(words.durableIndex(memberRecord.node(), memberRecord.joining()))
+              .setStaysLearner(memberRecord.staysLearner())
+              .build());
     }
     return standings;
   }
 
   /** For a group whose members have never changed. */
-  static List<Standing> ofFounders(List<Member> voters, Set<PeerId> alive) {
-    var standings = new ArrayList<Standing>();
+  static List<GroupReplica> ofFounders(List<Member> voters, Set<PeerId> alive) {
+    var standings = new ArrayList<GroupReplica>();
     for (Member member : voters) {
-      boolean answers = alive.contains(ReplicaIdentity.peerId(member));
-      standings.add(new Standing(member, Phase.VOTER, 0, answers, 0, false));
+      standings.add(
+          GroupReplica.newBuilder()
+              .setNode(member.node())
+              .setStage(MemberStage.VOTER)
+              .setRaftAddress(member.raftAddress())
+              .setClientAddress(member.clientAddress())
+              .setIncarnation(member.incarnation())
+              .setAlive(alive.contains(ReplicaIdentity.peerId(member)))
+              .build());
     }
     return standings;
   }
 
-  private static Phase phase(MemberRecord memberRecord, boolean learns) {
+  private static MemberStage stage(MemberRecord memberRecord, boolean learns) {
     if (memberRecord.leaving()) {
-      return Phase.LEAVING;
+      return MemberStage.LEAVING;
     }
     if (memberRecord.joining() != 0) {
-      return learns ? Phase.CATCHING_UP : Phase.JOINING;
+      return learns ? MemberStage.CATCHING_UP : MemberStage.JOINING;
     }
-    return memberRecord.voting() != 0 ? Phase.VOTER : Phase.ANNOUNCED;
+    return memberRecord.voting() != 0 ? MemberStage.VOTER : MemberStage.ANNOUNCED;
   }
 }

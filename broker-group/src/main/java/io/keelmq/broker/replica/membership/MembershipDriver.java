@@ -5,8 +5,6 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.Leadership;
-import io.keelmq.broker.Membership.Arrival;
-import io.keelmq.broker.Membership.Standing;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Member;
@@ -20,6 +18,8 @@ import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.server.Timing;
+import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.JoinReplicaRequest;
 import io.keelmq.v1.log.AdvanceTime;
 import io.keelmq.v1.log.JoinReplica;
 import io.keelmq.v1.log.LogCommand;
@@ -106,21 +106,21 @@ public final class MembershipDriver {
   }
 
   /** See {@link io.keelmq.broker.Membership#arrive}. */
-  void arrive(Arrival arrival, CompletableFuture<ProposalOutcome> done) {
+  void arrive(JoinReplicaRequest arrival, CompletableFuture<ProposalOutcome> done) {
     if (!leads(done)) {
       return;
     }
     String own = identity.plan().clusterId();
-    if (!arrival.brokerGroup().equals(identity.plan().brokerGroup())
-        || !(arrival.clusterId().isEmpty() || arrival.clusterId().equals(own))) {
+    if (!arrival.getBrokerGroup().equals(identity.plan().brokerGroup())
+        || !(arrival.getClusterId().isEmpty() || arrival.getClusterId().equals(own))) {
       done.completeExceptionally(
           new Refused(
               Refused.Reason.IDENTITY_MISMATCH,
               "%s joins as a replica of group %s of cluster %s, this is group %s of cluster %s"
                   .formatted(
-                      arrival.self().node(),
-                      arrival.brokerGroup(),
-                      arrival.clusterId(),
+                      arrival.getNode(),
+                      arrival.getBrokerGroup(),
+                      arrival.getClusterId(),
                       identity.plan().brokerGroup(),
                       own)));
       return;
@@ -130,14 +130,14 @@ public final class MembershipDriver {
       done.completeExceptionally(level.get());
       return;
     }
-    if (arrival.incarnation() == 0) {
+    if (arrival.getIncarnation() == 0) {
       give(arrival, done);
       return;
     }
     if (state.members().isEmpty()
-        ? roster.voter(arrival.self().node()).isEmpty()
-        : state.member(arrival.self().node()).isEmpty()) {
-      done.completeExceptionally(noMember(arrival.self().node()));
+        ? roster.voter(arrival.getNode()).isEmpty()
+        : state.member(arrival.getNode()).isEmpty()) {
+      done.completeExceptionally(noMember(arrival.getNode()));
       return;
     }
     words.hear(arrival, committedIndex.getAsLong());
@@ -149,22 +149,22 @@ public final class MembershipDriver {
    * Checks before it proposes: a refused replica asks every second, which must not add an entry
    * every second.
    */
-  private void give(Arrival arrival, CompletableFuture<ProposalOutcome> done) {
-    Member self = arrival.self();
-    Optional<MemberRecord> memberRecord = state.member(self.node());
-    Optional<Member> voter = roster.voter(self.node());
+  private void give(JoinReplicaRequest arrival, CompletableFuture<ProposalOutcome> done) {
+
+    Optional<MemberRecord> memberRecord = state.member(arrival.getNode());
+    Optional<Member> voter = roster.voter(arrival.getNode());
     if (memberRecord.isEmpty() && voter.isEmpty()) {
-      done.completeExceptionally(noMember(self.node()));
+      done.completeExceptionally(noMember(arrival.getNode()));
       return;
     }
     String registered =
         memberRecord.map(MemberRecord::raftAddress).orElseGet(() -> voter.get().raftAddress());
-    if (!registered.equals(self.raftAddress())) {
+    if (!registered.equals(arrival.getRaftAddress())) {
       done.completeExceptionally(
           new Refused(
               Refused.Reason.IDENTITY_MISMATCH,
               "%s has raft address %s in the group and joins with %s: a replica cannot move, remove it and add it again"
-                  .formatted(self.node(), registered, self.raftAddress())));
+                  .formatted(arrival.getNode(), registered, arrival.getRaftAddress())));
       return;
     }
     Optional<PeerId> former = voter.map(ReplicaIdentity::peerId);
@@ -173,7 +173,7 @@ public final class MembershipDriver {
           new Refused(
               Refused.Reason.PRECONDITION,
               "%s has an empty folder, but still answers as %s: if it was wiped just now this ends by itself; if two processes have this name, stop one"
-                  .formatted(self.node(), former.get())));
+                  .formatted(arrival.getNode(), former.get())));
       return;
     }
     // The former incarnation has stopped: its earlier answers must not cancel the new join.
@@ -185,10 +185,10 @@ public final class MembershipDriver {
                 Optional.empty(),
                 Commands.of(
                     JoinReplica.newBuilder()
-                        .setNode(self.node())
-                        .setRaftAddress(self.raftAddress())
-                        .setClientAddress(self.clientAddress())
-                        .setBootId(arrival.bootId())),
+                        .setNode(arrival.getNode())
+                        .setRaftAddress(arrival.getRaftAddress())
+                        .setClientAddress(arrival.getClientAddress())
+                        .setBootId(arrival.getBootId())),
                 done::complete));
   }
 
@@ -289,7 +289,7 @@ public final class MembershipDriver {
   }
 
   /** See {@link io.keelmq.broker.Membership#standings}. */
-  void standings(CompletableFuture<List<Standing>> done) {
+  void standings(CompletableFuture<List<GroupReplica>> done) {
     if (!leads(done)) {
       return;
     }

@@ -1,12 +1,12 @@
 package io.keelmq.broker.replica.membership;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.keelmq.broker.Membership.Arrival;
-import io.keelmq.broker.Membership.Standing;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.JoinReplicaRequest;
 import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +36,7 @@ public final class MembershipInbox {
     this.timer = timer;
   }
 
-  public CompletableFuture<ProposalOutcome> arrive(Arrival arrival) {
+  public CompletableFuture<ProposalOutcome> arrive(JoinReplicaRequest arrival) {
     return onTimer(done -> membership.arrive(arrival, done));
   }
 
@@ -45,7 +45,7 @@ public final class MembershipInbox {
     return onTimer(done -> membership.change(origin, change, force, done));
   }
 
-  public CompletableFuture<List<Standing>> standings() {
+  public CompletableFuture<List<GroupReplica>> standings() {
     return onTimer(membership::standings);
   }
 

@@ -7,12 +7,12 @@ import io.keelmq.broker.SnapshotCopy;
 import io.keelmq.broker.replica.datadir.BadSnapshotException;
 import io.keelmq.broker.replica.datadir.SnapshotFile;
 import io.keelmq.broker.replica.datadir.SnapshotListing;
+import io.keelmq.v1.SnapshotHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,8 +27,7 @@ public final class OpenSnapshot implements SnapshotCopy {
 
   private final SnapshotReader reader;
   private final Path folder;
-  private final About about;
-  private final List<File> files;
+  private final SnapshotHeader header;
 
   private OpenSnapshot(SnapshotReader reader) throws IOException {
     this.reader = reader;
@@ -36,13 +35,14 @@ public final class OpenSnapshot implements SnapshotCopy {
     var listing = SnapshotListing.of(reader).requireWhole();
     SnapshotMeta meta = reader.load();
     SnapshotInfo reported = SnapshotInfo.read(folder.resolve(SnapshotFile.ABOUT));
-    this.about =
-        new About(
-            reported.cluster(),
-            reported.group(),
-            meta.getLastIncludedIndex(),
-            meta.getLastIncludedTerm());
-    this.files = listing.files().stream().map(OpenSnapshot::file).toList();
+    this.header =
+        SnapshotHeader.newBuilder()
+            .setClusterId(reported.cluster())
+            .setBrokerGroup(reported.group())
+            .setIndex(meta.getLastIncludedIndex())
+            .setTerm(meta.getLastIncludedTerm())
+            .addAllFiles(listing.files().stream().map(OpenSnapshot::file).toList())
+            .build();
   }
 
   public static CompletableFuture<SnapshotCopy> of(RaftSnapshotStorage storage) {
@@ -62,34 +62,39 @@ public final class OpenSnapshot implements SnapshotCopy {
     }
   }
 
-  private static File file(SnapshotFile listed) {
-    return new File(
-        listed.name(),
-        listed.bytes(),
-        listed.checksum(),
-        listed.content().map(held -> new Content(held.lastIndex(), held.checksum())));
+  private static io.keelmq.v1.SnapshotFile file(SnapshotFile listed) {
+    var file =
+        io.keelmq.v1.SnapshotFile.newBuilder()
+            .setName(listed.name())
+            .setBytes(listed.bytes())
+            .setCrc32C(listed.checksum());
+    listed
+        .content()
+        .ifPresent(
+            held ->
+                file.setSealed(true)
+                    .setLastIndex(held.lastIndex())
+                    .setContentCrc32C(held.checksum()));
+    return file.build();
   }
 
   @Override
-  public About about() {
-    return about;
+  public SnapshotHeader header() {
+    return header;
   }
 
   @Override
-  public List<File> files() {
-    return files;
-  }
-
-  @Override
-  public void read(File file, long offset, ByteBuffer into) throws IOException {
-    into.limit((int) Math.min(into.limit(), into.position() + Math.max(0, file.bytes() - offset)));
+  public void read(io.keelmq.v1.SnapshotFile file, long offset, ByteBuffer into)
+      throws IOException {
+    into.limit(
+        (int) Math.min(into.limit(), into.position() + Math.max(0, file.getBytes() - offset)));
     long at = offset;
-    try (var channel = FileChannel.open(folder.resolve(file.name()), StandardOpenOption.READ)) {
+    try (var channel = FileChannel.open(folder.resolve(file.getName()), StandardOpenOption.READ)) {
       while (into.hasRemaining()) {
         int read = channel.read(into, at);
         if (read < 0) {
           throw new BadSnapshotException(
-              "%s has %d bytes, expected %d".formatted(file.name(), at, file.bytes()));
+              "%s has %d bytes, expected %d".formatted(file.getName(), at, file.getBytes()));
         }
         at += read;
       }

@@ -1,26 +1,21 @@
 package io.keelmq.broker.serve.admin;
 
 import io.keelmq.broker.Membership;
-import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Refused;
-import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.Commands;
-import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.common.HostPort;
 import io.keelmq.v1.AddReplicaRequest;
 import io.keelmq.v1.AddReplicaResponse;
 import io.keelmq.v1.DemoteReplicaRequest;
 import io.keelmq.v1.DemoteReplicaResponse;
-import io.keelmq.v1.GroupReplica;
 import io.keelmq.v1.JoinReplicaRequest;
 import io.keelmq.v1.JoinReplicaResponse;
 import io.keelmq.v1.ListReplicasResponse;
-import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.Origin;
 import io.keelmq.v1.PromoteReplicaRequest;
 import io.keelmq.v1.PromoteReplicaResponse;
@@ -31,7 +26,6 @@ import io.keelmq.v1.log.DemoteReplica;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.PromoteReplica;
 import io.keelmq.v1.log.RetireReplica;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -56,38 +50,16 @@ final class MembershipCalls {
             : Optional.empty();
   }
 
-  AtLeader<JoinReplicaResponse> join(JoinReplicaRequest request) {
-    var arrival =
-        new Membership.Arrival(
-            request.getClusterId(),
-            request.getBrokerGroup(),
-            new Member(
-                request.getNode(),
-                request.getRaftAddress(),
-                request.getIncarnation(),
-                request.getClientAddress()),
-            request.getBootId(),
-            request.getDurableIndex(),
-            request.getStartedAsLearner(),
-            new ReplicaVersion(
-                request.getSoftwareVersion(),
-                LevelRange.reported(
-                    request.getFeatureLevelLeast(), request.getFeatureLevelMost())));
+  AtLeader<JoinReplicaResponse> join(JoinReplicaRequest arrival) {
+
     return when(
         () -> membership.arrive(arrival),
         outcome -> LeaderCall.answer(outcome, reply -> placed(arrival)));
   }
 
-  private Answer<JoinReplicaResponse> placed(Membership.Arrival arrival) {
+  private Answer<JoinReplicaResponse> placed(JoinReplicaRequest arrival) {
     try {
-      Membership.Place place = membership.place(arrival);
-      return new Answer.Final<>(
-          JoinReplicaResponse.newBuilder()
-              .setPlan(ReplicaCalls.plan(place.plan()))
-              .setIncarnation(place.incarnation())
-              .setAppliedIndex(place.appliedIndex())
-              .setFeatureLevel(place.level())
-              .build());
+      return new Answer.Final<>(membership.place(arrival));
     } catch (Refused refused) {
       return new Answer.Refused<>(ReplicaCalls.refusal(refused));
     }
@@ -154,35 +126,11 @@ final class MembershipCalls {
   }
 
   AtLeader<ListReplicasResponse> list() {
-    return when(membership::standings, standings -> new Answer.Final<>(listed(standings)));
-  }
-
-  private static ListReplicasResponse listed(List<Membership.Standing> standings) {
-    var response = ListReplicasResponse.newBuilder();
-    for (Membership.Standing each : standings) {
-      response.addReplicas(
-          GroupReplica.newBuilder()
-              .setNode(each.member().node())
-              .setStage(stage(each.phase()))
-              .setRaftAddress(each.member().raftAddress())
-              .setClientAddress(each.member().clientAddress())
-              .setIncarnation(each.member().incarnation())
-              .setJoiningIncarnation(each.joiningIncarnation())
-              .setAlive(each.alive())
-              .setDurableIndex(each.durableIndex())
-              .setStaysLearner(each.staysLearner()));
-    }
-    return response.build();
-  }
-
-  private static MemberStage stage(Membership.Phase phase) {
-    return switch (phase) {
-      case VOTER -> MemberStage.VOTER;
-      case ANNOUNCED -> MemberStage.ANNOUNCED;
-      case JOINING -> MemberStage.JOINING;
-      case CATCHING_UP -> MemberStage.CATCHING_UP;
-      case LEAVING -> MemberStage.LEAVING;
-    };
+    return when(
+        membership::standings,
+        standings ->
+            new Answer.Final<>(
+                ListReplicasResponse.newBuilder().addAllReplicas(standings).build()));
   }
 
   private static <T, R> AtLeader<R> when(

@@ -79,15 +79,9 @@ public final class OwnStatus implements Supplier<ReplicaStatus> {
         .setFeatureLevelMost(status.levels().most())
         .setFeatureLevelNewest(LevelRange.NEWEST);
     for (ReplicaControl.Peer peer : status.peers()) {
-      answer.addPeers(
-          PeerProgress.newBuilder()
-              .setPeerId(peer.peerId())
-              .setNextIndex(peer.nextIndex())
-              .setAlive(peer.alive()));
+      answer.addPeers(PeerProgress.newBuilder().setPeerId(peer.peerId()).setAlive(peer.alive()));
     }
-    status
-        .plan()
-        .ifPresent(plan -> answer.setPlan(ReplicaCalls.plan(plan)).setClusterId(plan.clusterId()));
+    status.plan().ifPresent(plan -> answer.setPlan(plan.toProto()).setClusterId(plan.clusterId()));
     if (leadership.role() != Leadership.Role.UNINITIALIZED) {
       describeState(answer);
     }

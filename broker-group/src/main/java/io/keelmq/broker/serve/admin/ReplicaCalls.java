@@ -41,19 +41,7 @@ final class ReplicaCalls {
                   plan.getClusterId(),
                   cluster.map(id -> "cluster " + id).orElse("no cluster yet")));
     }
-    control.prepare(
-        new ReplicaControl.Plan(
-            plan.getClusterId(),
-            plan.getBrokerGroup(),
-            plan.getMembersList().stream()
-                .map(
-                    member ->
-                        new ReplicaControl.Member(
-                            member.getNode(),
-                            member.getRaftAddress(),
-                            member.getIncarnation(),
-                            member.getClientAddress()))
-                .toList()));
+    control.prepare(ReplicaControl.Plan.of(plan));
   }
 
   /**
@@ -84,20 +72,6 @@ final class ReplicaCalls {
           ReplicaControl.Refused.Reason.INVALID, "no source: name the node whose state is correct");
     }
     control.leave(DivergedStateException.byOperator(source));
-  }
-
-  static ReplicaPlan plan(ReplicaControl.Plan plan) {
-    var answer =
-        ReplicaPlan.newBuilder().setClusterId(plan.clusterId()).setBrokerGroup(plan.brokerGroup());
-    for (ReplicaControl.Member member : plan.members()) {
-      answer.addMembers(
-          ReplicaPlan.Member.newBuilder()
-              .setNode(member.node())
-              .setRaftAddress(member.raftAddress())
-              .setIncarnation(member.incarnation())
-              .setClientAddress(member.clientAddress()));
-    }
-    return answer.build();
   }
 
   /** Answers when the snapshot is published or has failed. Does not block a thread meanwhile. */

@@ -17,6 +17,7 @@ import io.keelmq.v1.SnapshotHeader;
 import io.keelmq.v1.SnapshotPiece;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -94,16 +95,17 @@ final class SnapshotSending {
 
   private void send(SnapshotCopy snapshot, CopySnapshotRequest request, Receiver receiver) {
     try (snapshot) {
-      Set<String> inBase = BaseFiles.among(snapshot.files(), request.getBaseFilesList());
+      List<SnapshotFile> files = snapshot.header().getFilesList();
+      Set<String> inBase = BaseFiles.among(files, request.getBaseFilesList());
       receiver.send(CopySnapshotResponse.newBuilder().setHeader(header(snapshot, inBase)).build());
-      for (int i = 0; i < snapshot.files().size(); i++) {
-        SnapshotCopy.File file = snapshot.files().get(i);
-        if (inBase.contains(file.name())) {
+      for (int i = 0; i < files.size(); i++) {
+        SnapshotFile file = files.get(i);
+        if (inBase.contains(file.getName())) {
           continue;
         }
-        for (long at = 0; at < file.bytes(); ) {
+        for (long at = 0; at < file.getBytes(); ) {
           // A new buffer each time: the bytes are sent later, without being copied.
-          var piece = ByteBuffer.allocate((int) Math.min(PIECE_BYTES, file.bytes() - at));
+          var piece = ByteBuffer.allocate((int) Math.min(PIECE_BYTES, file.getBytes() - at));
           snapshot.read(file, at, piece);
           at += piece.position();
           receiver.send(
@@ -118,8 +120,8 @@ final class SnapshotSending {
       receiver.complete();
       LOG.info(
           "sent a copy of the snapshot at {}, files={} in_base={}",
-          snapshot.about().index(),
-          snapshot.files().size(),
+          snapshot.header().getIndex(),
+          files.size(),
           inBase.size());
     } catch (Gone e) {
       LOG.info("a copy of the snapshot was not read to the end: {}", e.getMessage());
@@ -137,29 +139,10 @@ final class SnapshotSending {
 
   private SnapshotHeader header(SnapshotCopy snapshot, Set<String> inBase) {
     var header =
-        SnapshotHeader.newBuilder()
-            .setClusterId(snapshot.about().clusterId())
-            .setBrokerGroup(snapshot.about().brokerGroup())
+        snapshot.header().toBuilder()
             .setNode(identity.node())
-            .setSoftwareVersion(identity.softwareVersion())
-            .setIndex(snapshot.about().index())
-            .setTerm(snapshot.about().term());
-    for (SnapshotCopy.File file : snapshot.files()) {
-      var listed =
-          SnapshotFile.newBuilder()
-              .setName(file.name())
-              .setBytes(file.bytes())
-              .setCrc32C(file.checksum())
-              .setInBase(inBase.contains(file.name()));
-      file.content()
-          .ifPresent(
-              held ->
-                  listed
-                      .setSealed(true)
-                      .setLastIndex(held.lastIndex())
-                      .setContentCrc32C(held.checksum()));
-      header.addFiles(listed);
-    }
+            .setSoftwareVersion(identity.softwareVersion());
+    header.getFilesBuilderList().forEach(file -> file.setInBase(inBase.contains(file.getName())));
     return header.build();
   }
 

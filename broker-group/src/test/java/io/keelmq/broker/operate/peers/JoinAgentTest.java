@@ -8,6 +8,7 @@ import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.api.testing.NoMembership;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.route.RouteTable;
@@ -128,7 +129,10 @@ class JoinAgentTest {
   private void pollTwice(BrokerGroupRoute... routes) {
     var agent =
         new JoinAgent(
-            TestPeers.routes(() -> RouteTable.EMPTY.with(List.of(routes))), joiner, peers.get());
+            TestPeers.routes(() -> RouteTable.EMPTY.with(List.of(routes))),
+            joiner,
+            "127.0.0.1:1",
+            peers.get());
     agent.poll();
     agent.poll();
   }
@@ -157,14 +161,14 @@ class JoinAgentTest {
         .build();
   }
 
-  private static final class FakeJoiner implements Joiner {
+  private static final class FakeJoiner extends NoMembership {
     final List<JoinReplicaResponse> answers = new CopyOnWriteArrayList<>();
     final List<String> refusals = new CopyOnWriteArrayList<>();
     final AtomicInteger requests = new AtomicInteger();
     volatile boolean silent;
 
     @Override
-    public Optional<JoinReplicaRequest> request() {
+    public Optional<JoinReplicaRequest> arrival() {
       requests.incrementAndGet();
       return silent
           ? Optional.empty()
@@ -173,12 +177,12 @@ class JoinAgentTest {
     }
 
     @Override
-    public void answered(JoinReplicaResponse response) {
+    public void take(JoinReplicaResponse response) {
       answers.add(response);
     }
 
     @Override
-    public void refused(String why) {
+    public void notTaken(String why) {
       refusals.add(why);
     }
   }

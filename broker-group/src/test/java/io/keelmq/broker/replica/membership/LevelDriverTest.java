@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.Leadership;
-import io.keelmq.broker.Membership.Arrival;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
+import io.keelmq.broker.serve.api.testing.Arrivals;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Features;
@@ -22,6 +22,7 @@ import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.JoinReplicaRequest;
 import io.keelmq.v1.log.LogCommand;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -233,9 +234,9 @@ class LevelDriverTest {
     group.finish(entry);
   }
 
-  private static Arrival arrival(LevelRange levels) {
+  private static JoinReplicaRequest arrival(LevelRange levels) {
     var self = new Member("n4", "127.0.0.1:4", 0, "127.0.0.1:14");
-    return new Arrival("", "group", self, 1, 0, false, new ReplicaVersion("0.1.0", levels));
+    return Arrivals.of("", "group", self, new ReplicaVersion("0.1.0", levels)).build();
   }
 
   private LevelDriver driver() {

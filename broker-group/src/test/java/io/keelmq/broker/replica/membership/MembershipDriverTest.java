@@ -10,11 +10,11 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.keelmq.broker.Leadership;
-import io.keelmq.broker.Membership.Arrival;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
+import io.keelmq.broker.serve.api.testing.Arrivals;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.machine.StateView;
@@ -25,6 +25,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.server.Timing;
+import io.keelmq.v1.JoinReplicaRequest;
 import io.keelmq.v1.log.LogCommand;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -111,8 +112,11 @@ class MembershipDriverTest {
     assertEquals(List.of(TestCommands.replicaLeft("n2", joining)), proposed);
   }
 
-  private Arrival arrival() {
-    return new Arrival("cluster", "group", joining(), 9, 50, false, VERSION);
+  private JoinReplicaRequest arrival() {
+    return Arrivals.of("cluster", "group", joining(), VERSION)
+        .setBootId(9)
+        .setDurableIndex(50)
+        .build();
   }
 
   private Member joining() {

@@ -41,7 +41,7 @@ class PeerWatchTest {
 
   private void probe(int times, boolean alive) {
     for (int i = 0; i < times; i++) {
-      watch.observe(List.of(new Peer("a", 0, true), new Peer("b", 0, alive)));
+      watch.observe(List.of(new Peer("a", true), new Peer("b", alive)));
     }
   }
 }

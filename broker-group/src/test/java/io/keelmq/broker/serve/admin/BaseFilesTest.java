@@ -2,10 +2,8 @@ package io.keelmq.broker.serve.admin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.keelmq.broker.SnapshotCopy;
 import io.keelmq.v1.SnapshotFile;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -16,11 +14,9 @@ class BaseFilesTest {
   private static final String SIDECAR = "log/00000000000000000001.idx";
   private static final String ROWS = "db/000012.sst";
 
-  private static final List<SnapshotCopy.File> SNAPSHOT =
+  private static final List<SnapshotFile> SNAPSHOT =
       List.of(
-          new SnapshotCopy.File(ROWS, 100, 1, Optional.empty()),
-          new SnapshotCopy.File(SIDECAR, 10, 2, Optional.empty()),
-          new SnapshotCopy.File(SEGMENT, 500, 3, Optional.of(new SnapshotCopy.Content(9, 4))));
+          file(ROWS, 100, 1), file(SIDECAR, 10, 2), sealed(9, 4).toBuilder().setCrc32C(3).build());
 
   @Test
   void aSegmentOfAnotherReplicaCountsWithItsSidecar() {

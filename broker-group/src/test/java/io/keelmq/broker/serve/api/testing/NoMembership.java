@@ -4,23 +4,26 @@ import io.keelmq.broker.Membership;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.JoinReplicaRequest;
+import io.keelmq.v1.JoinReplicaResponse;
 import io.keelmq.v1.log.LogCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The membership of a group that no replica joins or leaves. */
-public final class NoMembership implements Membership {
+public class NoMembership implements Membership {
 
   private static final String WHY = "this group's members are fixed";
 
   @Override
-  public CompletableFuture<ProposalOutcome> arrive(Arrival arrival) {
+  public CompletableFuture<ProposalOutcome> arrive(JoinReplicaRequest arrival) {
     return CompletableFuture.failedFuture(refused());
   }
 
   @Override
-  public Place place(Arrival arrival) throws Refused {
+  public JoinReplicaResponse place(JoinReplicaRequest arrival) throws Refused {
     throw refused();
   }
 
@@ -31,17 +34,17 @@ public final class NoMembership implements Membership {
   }
 
   @Override
-  public CompletableFuture<List<Standing>> standings() {
+  public CompletableFuture<List<GroupReplica>> standings() {
     return CompletableFuture.completedFuture(List.of());
   }
 
   @Override
-  public Optional<Arrival> arrival() {
+  public Optional<JoinReplicaRequest> arrival() {
     return Optional.empty();
   }
 
   @Override
-  public void take(Place place) throws Refused {
+  public void take(JoinReplicaResponse place) throws Refused {
     throw refused();
   }
 
