@@ -250,13 +250,17 @@ class BackupTest {
     BackupRestorer.find()
         .orElseThrow()
         .restore(
-            backup,
+            List.of(backup),
             second.dataDir(second.brokers().get(0)).getParent(),
             clusterId,
-            second.brokers().stream()
-                .map(
-                    node -> new Member(node.id(), node.raft().toString(), node.client().toString()))
-                .toList());
+            new BackupRestorer.Layout(
+                second.brokers().stream()
+                    .map(
+                        node ->
+                            new Member(node.id(), node.raft().toString(), node.client().toString()))
+                    .toList(),
+                Map.of(),
+                Set.of()));
     return clusterId;
   }
 

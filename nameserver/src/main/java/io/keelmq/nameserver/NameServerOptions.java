@@ -34,25 +34,6 @@ record NameServerOptions(
     ResolveNames resolveNames,
     boolean servesRemoting) {
 
-  /** With the default settings for RocketMQ's clients. */
-  NameServerOptions(
-      HostPort listen,
-      HostPort opsListen,
-      Duration warmUp,
-      Duration replicaExpiry,
-      SecurityOptions security) {
-    this(
-        listen,
-        OuterListener.NONE,
-        opsListen,
-        warmUp,
-        replicaExpiry,
-        security,
-        Namespaces.FALLBACK,
-        ResolveNames.AUTO,
-        true);
-  }
-
   private static final List<Settings.Key> OWN_KEYS =
       List.of(
           Settings.key(

@@ -211,10 +211,6 @@ final class RouteDirectory {
     return addresses;
   }
 
-  synchronized long version() {
-    return version;
-  }
-
   synchronized boolean isWarmingUp() {
     return warmingUp;
   }

@@ -76,8 +76,7 @@ class NameServerTest {
 
   private void start(EdgeSecurity security, Metrics itsMetrics) throws IOException {
     var options =
-        new NameServerOptions(
-            ANY_PORT, ANY_PORT, Duration.ofSeconds(3), Duration.ofSeconds(4), OPEN);
+        TestOptions.of(ANY_PORT, ANY_PORT, Duration.ofSeconds(3), Duration.ofSeconds(4), OPEN);
     nameServer =
         new NameServer(
             options,
@@ -458,7 +457,7 @@ class NameServerTest {
     var taken = new HostPort("127.0.0.1", nameServer.port());
     var second =
         new NameServer(
-            new NameServerOptions(taken, ANY_PORT, Duration.ZERO, Duration.ofSeconds(4), OPEN),
+            TestOptions.of(taken, ANY_PORT, Duration.ZERO, Duration.ofSeconds(4), OPEN),
             EdgeSecurity.none(),
             new SystemScheduler(InstantSource.system(), () -> clockMillis.get() * 1_000_000),
             Timing.DEFAULT,

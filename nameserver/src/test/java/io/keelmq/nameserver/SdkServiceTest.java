@@ -89,7 +89,7 @@ class SdkServiceTest {
   void start() throws IOException {
     nameServer =
         new NameServer(
-            new NameServerOptions(
+            TestOptions.of(
                 ANY_PORT,
                 ANY_PORT,
                 Duration.ofMillis(WARM_UP_MILLIS),

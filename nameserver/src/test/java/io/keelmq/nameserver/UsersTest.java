@@ -42,7 +42,7 @@ class UsersTest {
     Path users = Files.writeString(folder.resolve("users"), "alice=wonderland\n");
     nameServer =
         new NameServer(
-            new NameServerOptions(
+            TestOptions.of(
                 ANY_PORT, ANY_PORT, Duration.ZERO, Duration.ofSeconds(4), SecurityOptions.parse()),
             EdgeSecurity.plaintext(users),
             new SystemScheduler(InstantSource.system(), () -> 0),

@@ -50,12 +50,6 @@ public interface BackupRestorer {
    */
   void restore(List<Path> backups, Path target, String clusterId, Layout layout) throws IOException;
 
-  /** Restores a backup so that each of 1, 3 or 5 members has a replica of every group. */
-  default void restore(Path backup, Path target, String clusterId, List<Member> members)
-      throws IOException {
-    restore(List.of(backup), target, clusterId, new Layout(members, Map.of(), Set.of()));
-  }
-
   /** Empty if the broker library is not on the class path. */
   static Optional<BackupRestorer> find() {
     return ServiceLoader.load(BackupRestorer.class).findFirst();

@@ -5,7 +5,6 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
-import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 
@@ -15,8 +14,7 @@ import io.grpc.MethodDescriptor;
  */
 public final class BrokerGroupHeader {
 
-  public static final Metadata.Key<String> KEY =
-      Metadata.Key.of("keelmq-group", Metadata.ASCII_STRING_MARSHALLER);
+  public static final Metadata.Key<String> KEY = CallHeaders.key("keelmq-group");
 
   private BrokerGroupHeader() {}
 
@@ -34,19 +32,6 @@ public final class BrokerGroupHeader {
 
   /** Names the group in each call. */
   public static ClientInterceptor naming(String group) {
-    return new ClientInterceptor() {
-      @Override
-      public <Q, R> ClientCall<Q, R> interceptCall(
-          MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-        return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
-          @Override
-          public void start(Listener<R> responses, Metadata headers) {
-            headers.discardAll(KEY);
-            headers.put(KEY, group);
-            super.start(responses, headers);
-          }
-        };
-      }
-    };
+    return CallHeaders.changing((method, headers) -> CallHeaders.set(headers, KEY, group));
   }
 }

@@ -26,8 +26,8 @@ public final class CallSignature {
   /** The header whose text is signed. */
   public static final String SIGNED_HEADER = "x-mq-date-time";
 
-  public static final Metadata.Key<String> AUTHORIZATION = key("authorization");
-  public static final Metadata.Key<String> DATE_TIME = key(SIGNED_HEADER);
+  public static final Metadata.Key<String> AUTHORIZATION = CallHeaders.key("authorization");
+  public static final Metadata.Key<String> DATE_TIME = CallHeaders.key(SIGNED_HEADER);
 
   /** Adds no signature, for calls to servers without users. */
   public static final ClientInterceptor NONE =
@@ -42,10 +42,6 @@ public final class CallSignature {
   private static final String HMAC = "HmacSHA1";
 
   private CallSignature() {}
-
-  private static Metadata.Key<String> key(String name) {
-    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
-  }
 
   /** 20 bytes. */
   public static byte[] of(byte[] secret, String text) {

@@ -1,12 +1,6 @@
 package io.keelmq.common;
 
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
-import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -143,28 +137,19 @@ public record Credentials(String accessKey, String secret) {
    */
   public ClientInterceptor signer(InstantSource clock) {
     byte[] key = secret.getBytes(StandardCharsets.UTF_8);
-    return new ClientInterceptor() {
-      @Override
-      public <Q, R> ClientCall<Q, R> interceptCall(
-          MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-        return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
-          @Override
-          public void start(Listener<R> responses, Metadata headers) {
-            String text = TIME.format(clock.instant()) + " " + method.getFullMethodName();
-            headers.put(CallSignature.DATE_TIME, text);
-            headers.put(
-                CallSignature.AUTHORIZATION,
-                "%s Credential=%s, SignedHeaders=%s, Signature=%s"
-                    .formatted(
-                        CallSignature.SCHEME,
-                        accessKey,
-                        CallSignature.SIGNED_HEADER,
-                        HexFormat.of().formatHex(CallSignature.of(key, text))));
-            super.start(responses, headers);
-          }
-        };
-      }
-    };
+    return CallHeaders.changing(
+        (method, headers) -> {
+          String text = TIME.format(clock.instant()) + " " + method;
+          headers.put(CallSignature.DATE_TIME, text);
+          headers.put(
+              CallSignature.AUTHORIZATION,
+              "%s Credential=%s, SignedHeaders=%s, Signature=%s"
+                  .formatted(
+                      CallSignature.SCHEME,
+                      accessKey,
+                      CallSignature.SIGNED_HEADER,
+                      HexFormat.of().formatHex(CallSignature.of(key, text))));
+        });
   }
 
   @Override

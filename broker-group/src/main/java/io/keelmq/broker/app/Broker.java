@@ -1,7 +1,6 @@
 package io.keelmq.broker.app;
 
 import com.google.common.base.Suppliers;
-import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.operate.peers.BlockingPoll;
 import io.keelmq.broker.operate.peers.LeaderBalancer;
@@ -22,7 +21,6 @@ import io.keelmq.broker.serve.rocketmq.RocketmqProtocols;
 import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.state.codec.CompressedBodies;
-import io.keelmq.broker.state.model.Effect;
 import io.keelmq.edge.guard.AccessRules;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.ProductionGaps;
@@ -50,8 +48,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -143,7 +139,7 @@ final class Broker {
                 dialer,
                 certificates,
                 Suppliers.memoize(options.security()::clusterSecret)::get),
-            this::show);
+            this::showRepair);
     this.drain = new RemotingDrain(options.remoting(), scheduler);
     this.ops = new OpsServer(options.opsListen(), metrics, this::health, this::readiness);
     ops.balanceBy(this::standing);
@@ -153,15 +149,9 @@ final class Broker {
    * Opens the data folder and every port. Returns when clients can connect, not when the groups
    * have leaders.
    *
+   * @param ownsProcess whether the broker may end the process when memory has run out
    * @throws IOException if a port or the data folder cannot be used
    * @throws UnusableFolderException if the data folder is not this replica's, or is damaged
-   */
-  void start() throws IOException, UnusableFolderException {
-    start(true);
-  }
-
-  /**
-   * @param ownsProcess whether the broker may end the process when memory has run out
    */
   void start(boolean ownsProcess) throws IOException, UnusableFolderException {
     warnOfUnsafeSettings();
@@ -174,7 +164,7 @@ final class Broker {
     ops.guard(
         (path, authorization, from) ->
             AccessRules.isOpen(path) || !options.security().protectsMetrics());
-    groups.first().open();
+    groups.first().open(Duration.ZERO);
     // Only after the folder is known to belong to this replica.
     Serving serving = createServing(openSecurity());
     Background background = createBackground(serving);
@@ -275,7 +265,7 @@ final class Broker {
             metrics,
             Optional.of(new ProcessFigures(version, options.settings())));
     servers.addService(securityService.bindService());
-    servers.add(shared -> listening(access::applied));
+    servers.add(shared -> GrpcServers.Protocol.listening(access::applied));
     servers.add(rocketmq);
     servers.watchConnectionsOf(RocketmqProtocols::isOfSdk);
     var tools = new OperatorTools(options, security, servers, rocketmq, groups::now);
@@ -331,7 +321,7 @@ final class Broker {
             groups::hostAgain);
     var removed =
         new RemovedReplicas(serving.servers().groups(), routes, groups::has, groups::delete);
-    var balancer = new LeaderBalancer(routes, () -> groups.first().isLed(), peers, scheduler);
+    var balancer = new LeaderBalancer(routes, () -> groups.first().leads(), peers, scheduler);
     BrokerMetrics.memory(
         metrics,
         memory,
@@ -483,20 +473,6 @@ final class Broker {
                 "acknowledges messages before they are on disk", "set log.sync=fsync"));
   }
 
-  private static GrpcServers.Protocol listening(Consumer<List<Effect>> listener) {
-    return new GrpcServers.Protocol() {
-      @Override
-      public List<ServerServiceDefinition> services() {
-        return List.of();
-      }
-
-      @Override
-      public void applied(List<Effect> effects) {
-        listener.accept(effects);
-      }
-    };
-  }
-
   private void step(String name, Duration within, Shutdown.Step step) {
     shutdown.step(name, within.plus(HostedReplica.STEP_MARGIN), step);
   }
@@ -509,13 +485,12 @@ final class Broker {
   }
 
   /** Opens the operators' port early: the readiness names what the repair waits for. */
-  private AutoCloseable show(Supplier<String> reason) {
+  private void showRepair() {
     try {
       openOps();
     } catch (IOException e) {
       LOG.warn("the operators' port cannot show what the repair waits for: {}", e.getMessage());
     }
-    return () -> {};
   }
 
   private OpsServer.Health health() {

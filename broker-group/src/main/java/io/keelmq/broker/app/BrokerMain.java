@@ -73,11 +73,11 @@ public final class BrokerMain {
     Failpoint.armed()
         .ifPresent(
             name -> log.warn("this process exits at a failpoint, as a test requested, {}", name));
-    Scheduler scheduler = scheduler(clock);
+    Scheduler scheduler = new SystemScheduler(clock);
     var broker =
         new Broker(options, shutdown, scheduler, Timing.DEFAULT, version(), disk, Dialer.DIRECT);
     try {
-      broker.start();
+      broker.start(/* ownsProcess= */ true);
     } catch (IOException | UnusableFolderException | RuntimeException e) {
       if (!shutdown.hasBegun()) {
         log.error("broker {} did not start: {}", options.node(), reason(e));
@@ -101,10 +101,6 @@ public final class BrokerMain {
             settings, Scheduler.SYSTEM, Timing.DEFAULT, new RealDisk(), Dialer.DIRECT);
     broker.start();
     return broker::stop;
-  }
-
-  static Scheduler scheduler(InstantSource wall) {
-    return new SystemScheduler(wall);
   }
 
   /** The folder may not exist yet. */

@@ -162,11 +162,11 @@ final class BrokerMetrics {
     metrics.gauge(
         "keelmq_process_direct_used_bytes",
         "direct buffers in use",
-        () -> MemoryGuard.directPools().values().stream().mapToLong(Long::longValue).sum());
+        () -> JvmMemory.directPools().values().stream().mapToLong(Long::longValue).sum());
     metrics.gauges(
         "keelmq_process_direct_pool_bytes",
         "direct buffers in use by pool; each pool has the same limit",
-        callback -> MemoryGuard.directPools().forEach((pool, bytes) -> callback.call(bytes, pool)),
+        callback -> JvmMemory.directPools().forEach((pool, bytes) -> callback.call(bytes, pool)),
         "pool");
     metrics.gauge(
         "keelmq_process_direct_max_bytes", "limit of direct buffers", memory::directBytes);

@@ -18,7 +18,6 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,15 +62,9 @@ final class DamageRepair {
     Optional<String> lackWithout(Owner replica, Optional<String> leader);
   }
 
-  /** Shows operators what a repair is waiting for. */
-  @FunctionalInterface
-  interface Display {
-    AutoCloseable show(Supplier<String> reason);
-  }
-
   private final RaftReplicaOptions folder;
   private final Others others;
-  private final Display display;
+  private final Runnable onWait;
   private final Shutdown shutdown;
   private final Scheduler scheduler;
 
@@ -89,16 +82,17 @@ final class DamageRepair {
 
   /**
    * @param folder the options of the replica; nothing is opened with them
+   * @param onWait runs when the repair of a closed replica begins to wait
    */
   DamageRepair(
       RaftReplicaOptions folder,
       Others others,
-      Display display,
+      Runnable onWait,
       Shutdown shutdown,
       Scheduler scheduler) {
     this.folder = folder;
     this.others = others;
-    this.display = display;
+    this.onWait = onWait;
     this.shutdown = shutdown;
     this.scheduler = scheduler;
   }
@@ -206,7 +200,7 @@ final class DamageRepair {
   /** Returns false if the group could not continue without this replica in any of the polls. */
   private boolean awaitOthers(Owner owner, Throwable damage, long maxPolls)
       throws IOException, UnusableFolderException {
-    AutoCloseable shown = null;
+
     try {
       for (long polls = 0; !shutdown.hasBegun(); polls++) {
         Optional<String> lack = others.lackWithout(owner, overrideIn(damage));
@@ -218,8 +212,8 @@ final class DamageRepair {
         }
         requireNotAlone(owner, damage);
         waitsFor = Damage.in(damage).orElse(damage.toString()) + ". Waiting: " + lack.get();
-        if (shown == null) {
-          shown = display.show(() -> waitsFor);
+        if (polls == 0) {
+          onWait.run();
         }
         if (polls % LOG_EVERY_POLLS == 0) {
           LOG.warn(
@@ -232,7 +226,6 @@ final class DamageRepair {
       throw new InterruptedIOException("the process ends before the replica was repaired");
     } finally {
       waitsFor = "";
-      close(shown);
     }
   }
 
@@ -248,18 +241,6 @@ final class DamageRepair {
         Damage.in(damage).orElse(damage.toString())
             + "; its group has no other member, so nothing is quarantined: restore the folder",
         damage);
-  }
-
-  private static void close(AutoCloseable shown) {
-    if (shown == null) {
-      return;
-    }
-    try {
-      shown.close();
-    } catch (Exception e) {
-      // If the port is still in use, the next part that needs it reports that.
-      LOG.warn("the operators' port was not closed", e);
-    }
   }
 
   /**

@@ -137,7 +137,7 @@ final class HostedReplica {
 
   /**
    * @param isReported whether name servers may learn of the replica
-   * @param display shows what the repair of a damaged folder waits for
+   * @param onWait runs when the repair of a damaged folder begins to wait
    * @param onGivenUp called after the group was closed for good, because it cannot be repaired
    */
   HostedReplica(
@@ -145,7 +145,7 @@ final class HostedReplica {
       Path folder,
       BrokerProcess process,
       BooleanSupplier isReported,
-      DamageRepair.Display display,
+      Runnable onWait,
       Runnable onGivenUp) {
     this.name = name;
     this.isFirst = name.equals(process.options().brokerGroup());
@@ -169,9 +169,9 @@ final class HostedReplica {
         new DamageRepair(
             replicaOptions(Duration.ZERO),
             this::lackWithout,
-            reason -> {
+            () -> {
               firstAttempt.countDown();
-              return display.show(reason);
+              onWait.run();
             },
             messageState,
             process.scheduler());
@@ -224,25 +224,19 @@ final class HostedReplica {
     start(Duration.ZERO);
   }
 
-  /**
-   * @param standAfter how long this replica does not stand for election
-   */
   private void start(Duration standAfter) throws IOException, UnusableFolderException {
     open(standAfter);
-    serve();
+    serve(port);
   }
 
   /**
    * Opens the data folder. {@link #serve} must follow.
    *
+   * @param standAfter how long this replica does not stand for election
    * @throws IOException if the folder cannot be used
    * @throws UnusableFolderException if the folder is not this replica's
    */
-  void open() throws IOException, UnusableFolderException {
-    open(Duration.ZERO);
-  }
-
-  private void open(Duration standAfter) throws IOException, UnusableFolderException {
+  void open(Duration standAfter) throws IOException, UnusableFolderException {
     synchronized (this) {
       starting = true;
     }
@@ -276,10 +270,7 @@ final class HostedReplica {
   /** Serves and reports the open replica. */
   void serve(Port of) {
     port = of;
-    serve();
-  }
 
-  private void serve() {
     boolean started = false;
     try {
       startParts(replica.orElseThrow());
@@ -509,7 +500,7 @@ final class HostedReplica {
   }
 
   /** Whether this broker leads the group. */
-  boolean isLed() {
+  boolean leads() {
     return replica.filter(open -> open.leadership().isLeader()).isPresent();
   }
 
@@ -546,10 +537,6 @@ final class HostedReplica {
             .filter(open -> open.leadership().role() != Leadership.Role.UNINITIALIZED)
             .isPresent()
         && !isWithdrawn();
-  }
-
-  boolean leads() {
-    return replica.filter(open -> open.leadership().isLeader()).isPresent();
   }
 
   /** Memory outside the heap that the rows use. */

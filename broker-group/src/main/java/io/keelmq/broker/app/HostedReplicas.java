@@ -47,9 +47,10 @@ final class HostedReplicas implements BrokerGroupHosting {
   private volatile HostedReplica.Port port;
 
   /**
-   * @param display shows what the repair of the first group waits for before any port is open
+   * @param onWait runs when the repair of the first group begins to wait, even before any port is
+   *     open
    */
-  HostedReplicas(BrokerProcess process, DamageRepair.Display display) {
+  HostedReplicas(BrokerProcess process, Runnable onWait) {
     this.process = process;
     BrokerOptions options = process.options();
     this.folder = options.dataFolder().resolve(BrokerFolder.GROUPS);
@@ -59,7 +60,7 @@ final class HostedReplicas implements BrokerGroupHosting {
             options.dataFolder(),
             process,
             () -> !isFirstSpare(),
-            display,
+            onWait,
             this::givenUp);
   }
 
@@ -128,7 +129,7 @@ final class HostedReplicas implements BrokerGroupHosting {
         process,
         () -> true,
         // The reason is part of this broker's readiness.
-        reason -> () -> {},
+        () -> {},
         this::givenUp);
   }
 

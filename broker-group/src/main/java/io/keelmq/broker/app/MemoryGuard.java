@@ -5,7 +5,6 @@ import io.keelmq.broker.memory.MemoryWatch;
 import io.keelmq.server.Scheduler;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -105,13 +104,6 @@ final class MemoryGuard implements AutoCloseable {
     return lastExit.before().isEmpty()
         ? ""
         : "memory was short when the last process ended: " + lastExit.before();
-  }
-
-  /**
-   * Bytes of direct buffers by the library that allocates them. Each has the same limit for itself.
-   */
-  static Map<String, Long> directPools() {
-    return JvmMemory.directPools();
   }
 
   @Override

@@ -41,7 +41,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -557,9 +556,5 @@ final class RaftMember {
   /** Flushes the rows, called periodically; blocks until the log is forced. */
   void flush() {
     commands.applyLoop.flush();
-  }
-
-  static long millisBetweenFlushes() {
-    return TimeUnit.SECONDS.toMillis(30);
   }
 }

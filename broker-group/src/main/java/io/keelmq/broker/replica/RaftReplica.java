@@ -56,6 +56,7 @@ import org.slf4j.LoggerFactory;
 public final class RaftReplica implements Replica, ReplicaControl {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftReplica.class);
+  private static final long FLUSH_SECONDS = 30;
 
   private final RaftReplicaOptions options;
   private final ReplicaFolder folder;
@@ -157,11 +158,10 @@ public final class RaftReplica implements Replica, ReplicaControl {
     options.pulse().add(beat);
     options.scheduler().repeat(parts.timer(), options.timing().round(), whileRunning(this::watch));
     // Not at a tick: all groups would write to the disk at the same moment.
-    long millis = RaftMember.millisBetweenFlushes();
     parts
         .timer()
         .scheduleWithFixedDelay(
-            whileRunning(RaftMember::flush), millis, millis, TimeUnit.MILLISECONDS);
+            whileRunning(RaftMember::flush), FLUSH_SECONDS, FLUSH_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override

@@ -211,7 +211,7 @@ public record RaftReplicaOptions(
         draft.scrub,
         draft.version,
         draft.retention,
-        draft.certificates,
+        certificates,
         draft.secret,
         dialer,
         clocks,
@@ -235,7 +235,6 @@ public record RaftReplicaOptions(
     private ScrubPolicy scrub;
     private ReplicaVersion version;
     private RetentionPolicy retention;
-    private Certificates certificates;
     private ClusterSecret secret;
 
     Draft(RaftReplicaOptions options) {
@@ -251,7 +250,6 @@ public record RaftReplicaOptions(
       this.scrub = options.scrub();
       this.version = options.version();
       this.retention = options.retention();
-      this.certificates = options.certificates();
       this.secret = options.secret();
     }
   }

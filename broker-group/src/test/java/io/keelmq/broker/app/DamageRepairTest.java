@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,21 +48,21 @@ class DamageRepairTest {
   }
 
   private DamageRepair repair() {
-    return new DamageRepair(
-        options(),
-        (owner, leader) -> {
-          leader.ifPresent(wanted::add);
-          asked.add(owner.clusterId() + " " + Files.exists(folder.resolve("set-aside-1")));
-          return Optional.ofNullable(lacks.poll());
-        },
-        reason -> {
-          shown.add(reason.get());
-          return () -> shown.add("closed");
-        },
-        shutdown,
-        new SystemScheduler(
-            InstantSource.system(),
-            () -> System.nanoTime() + TimeUnit.SECONDS.toNanos(secondsAhead)));
+    var repair = new AtomicReference<DamageRepair>();
+    repair.set(
+        new DamageRepair(
+            options(),
+            (owner, leader) -> {
+              leader.ifPresent(wanted::add);
+              asked.add(owner.clusterId() + " " + Files.exists(folder.resolve("set-aside-1")));
+              return Optional.ofNullable(lacks.poll());
+            },
+            () -> shown.add(repair.get().waitsFor()),
+            shutdown,
+            new SystemScheduler(
+                InstantSource.system(),
+                () -> System.nanoTime() + TimeUnit.SECONDS.toNanos(secondsAhead))));
+    return repair.get();
   }
 
   private void prepareAndDamage(int members) throws Exception {
@@ -113,7 +114,8 @@ class DamageRepairTest {
     assertEquals(List.of("c1 false", "c1 false", "c1 false"), asked);
     assertTrue(shown.get(0).contains("identity is damaged"), shown::toString);
     assertTrue(shown.get(0).contains("Waiting: nobody leads"), shown::toString);
-    assertEquals("closed", shown.get(1));
+    assertEquals(1, shown.size());
+    assertEquals("", repair.waitsFor());
     assertEquals(1, repair.found());
     assertEquals(1, repair.repairs());
     assertFalse(repair.isWaiting());

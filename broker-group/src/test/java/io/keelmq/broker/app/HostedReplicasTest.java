@@ -128,7 +128,7 @@ class HostedReplicasTest {
               "test",
               new RealDisk(),
               Dialer.DIRECT);
-      assertThrows(IOException.class, early::start);
+      assertThrows(IOException.class, () -> early.start(/* ownsProcess= */ true));
 
       BrokerOptions options = TestBroker.options(folder.resolve("later"), nameServers);
       TestBroker later = TestBroker.start(options, new RealDisk());

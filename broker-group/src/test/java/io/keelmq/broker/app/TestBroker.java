@@ -70,7 +70,7 @@ final class TestBroker implements AutoCloseable {
             disk,
             Dialer.DIRECT);
     try {
-      broker.start();
+      broker.start(/* ownsProcess= */ true);
       return started;
     } catch (Exception e) {
       started.close();

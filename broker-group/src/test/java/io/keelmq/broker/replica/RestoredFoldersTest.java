@@ -112,7 +112,8 @@ class RestoredFoldersTest {
     var failure =
         assertThrows(
             DamagedBackupException.class,
-            () -> new RestoredFolders().restore(backup, target, NEW_CLUSTER, one()));
+            () ->
+                new RestoredFolders().restore(List.of(backup), target, NEW_CLUSTER, layout(one())));
 
     assertTrue(failure.getMessage().contains("00000000000000000001.seg"), failure.getMessage());
     assertFalse(Files.exists(target));
@@ -126,12 +127,13 @@ class RestoredFoldersTest {
     var two = List.of(new Member("n1", "h:1", "h:2"), new Member("n2", "h:3", "h:4"));
 
     assertThrows(
-        IllegalArgumentException.class, () -> restorer.restore(backup, target, NEW_CLUSTER, two));
+        IllegalArgumentException.class,
+        () -> restorer.restore(List.of(backup), target, NEW_CLUSTER, layout(two)));
     Files.createFile(target.resolve("something"));
     var failure =
         assertThrows(
             IllegalArgumentException.class,
-            () -> restorer.restore(backup, target, NEW_CLUSTER, one()));
+            () -> restorer.restore(List.of(backup), target, NEW_CLUSTER, layout(one())));
 
     assertTrue(failure.getMessage().contains("something"), failure.getMessage());
   }
@@ -304,7 +306,8 @@ class RestoredFoldersTest {
         group.plan().members().stream()
             .map(one -> new Member(one.node(), one.raftAddress(), one.clientAddress()))
             .toList();
-    new RestoredFolders().restore(backup, folder.resolve("new"), NEW_CLUSTER, members);
+    new RestoredFolders()
+        .restore(List.of(backup), folder.resolve("new"), NEW_CLUSTER, layout(members));
     for (Member member : members) {
       group.set(member.node(), options -> SnapshotCluster.smallSegments(inOldGroup(options)));
     }
@@ -334,5 +337,9 @@ class RestoredFoldersTest {
 
   private static List<Member> one() {
     return List.of(new Member("n1", "127.0.0.1:10911", "127.0.0.1:8081"));
+  }
+
+  private static BackupRestorer.Layout layout(List<BackupRestorer.Member> members) {
+    return new BackupRestorer.Layout(members, Map.of(), Set.of());
   }
 }

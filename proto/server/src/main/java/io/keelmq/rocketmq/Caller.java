@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.keelmq.common.CallHeaders;
 import io.keelmq.server.OuterListener;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -25,25 +26,25 @@ import java.util.Map;
 public record Caller(
     String clientId, Sdk sdk, String version, String host, Metadata headers, boolean tls) {
 
-  public static final Metadata.Key<String> CLIENT_ID = key("x-mq-client-id");
-  private static final Metadata.Key<String> LANGUAGE = key("x-mq-language");
-  private static final Metadata.Key<String> VERSION = key("x-mq-client-version");
-  private static final Metadata.Key<String> REQUEST_ID = key("x-mq-request-id");
-  private static final Metadata.Key<String> USER_AGENT = key("user-agent");
-  private static final Metadata.Key<String> NAMESPACE = key("x-mq-namespace");
+  public static final Metadata.Key<String> CLIENT_ID = CallHeaders.key("x-mq-client-id");
+  private static final Metadata.Key<String> LANGUAGE = CallHeaders.key("x-mq-language");
+  private static final Metadata.Key<String> VERSION = CallHeaders.key("x-mq-client-version");
+  private static final Metadata.Key<String> REQUEST_ID = CallHeaders.key("x-mq-request-id");
+  private static final Metadata.Key<String> USER_AGENT = CallHeaders.key("user-agent");
+  private static final Metadata.Key<String> NAMESPACE = CallHeaders.key("x-mq-namespace");
 
-  private static final Metadata.Key<String> FIRST_HOST = key("keelmq-client-host");
+  private static final Metadata.Key<String> FIRST_HOST = CallHeaders.key("keelmq-client-host");
   private static final List<Metadata.Key<String>> ONWARD =
       List.of(
           CLIENT_ID,
           LANGUAGE,
           VERSION,
-          key("x-mq-protocol"),
-          key("x-mq-date-time"),
+          CallHeaders.key("x-mq-protocol"),
+          CallHeaders.key("x-mq-date-time"),
           REQUEST_ID,
           NAMESPACE,
-          key("x-mq-session-token"),
-          key("authorization"),
+          CallHeaders.key("x-mq-session-token"),
+          CallHeaders.key("authorization"),
           OuterListener.HEADER);
 
   public static final Caller UNKNOWN = new Caller("", Sdk.OTHER, "", "", new Metadata());
@@ -54,10 +55,6 @@ public record Caller(
   /** The client of a call without TLS. */
   public Caller(String clientId, Sdk sdk, String version, String host, Metadata headers) {
     this(clientId, sdk, version, host, headers, false);
-  }
-
-  private static Metadata.Key<String> key(String name) {
-    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }
 
   /** The client of the call that is being started. */

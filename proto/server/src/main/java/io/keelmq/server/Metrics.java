@@ -3,7 +3,6 @@ package io.keelmq.server;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
-import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -39,11 +38,6 @@ import org.slf4j.LoggerFactory;
 public final class Metrics {
 
   private static final Logger LOG = LoggerFactory.getLogger(Metrics.class);
-
-  /** From 0.1 ms to about 13 s, each twice the previous one. */
-  private static final double FIRST_BUCKET_SECONDS = 0.0001;
-
-  private static final int BUCKETS = 18;
 
   /** The kinds of metrics. */
   public enum Type {
@@ -101,19 +95,6 @@ public final class Metrics {
         .help(help)
         .labelNames(labelNames)
         .withoutExemplars()
-        .register(registry);
-  }
-
-  /** A histogram of seconds. Each bucket is twice the previous one. */
-  public Histogram seconds(String name, String help, String... labelNames) {
-    define(name, Type.HISTOGRAM, help, Stream.of(labelNames));
-    return Histogram.builder()
-        .name(name)
-        .help(help)
-        .labelNames(labelNames)
-        .withoutExemplars()
-        .classicOnly()
-        .classicExponentialUpperBounds(FIRST_BUCKET_SECONDS, 2, BUCKETS)
         .register(registry);
   }
 

@@ -7,6 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.keelmq.common.CallHeaders;
 import io.keelmq.common.HostPort;
 import java.net.InetSocketAddress;
 import java.util.Optional;
@@ -23,8 +24,7 @@ public record OuterListener(String host, Set<Integer> ports) {
   public static final OuterListener NONE = new OuterListener("", Set.of());
 
   /** Marks a call that has come through such a port, also when a server forwards it. */
-  public static final Metadata.Key<String> HEADER =
-      Metadata.Key.of("keelmq-outer", Metadata.ASCII_STRING_MARSHALLER);
+  public static final Metadata.Key<String> HEADER = CallHeaders.key("keelmq-outer");
 
   public OuterListener {
     ports = Set.copyOf(ports);

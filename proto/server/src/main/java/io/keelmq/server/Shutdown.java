@@ -1,5 +1,6 @@
 package io.keelmq.server;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.keelmq.common.Daemons;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -112,9 +113,9 @@ public final class Shutdown {
         .setUncaughtExceptionHandler(
             (thread, failure) -> {
               log.error("unexpected failure on thread {}", thread.getName(), failure);
-              end(1, "unexpected failure: " + failure);
+              exit(1, "unexpected failure: " + failure);
             });
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> end(0, "signal"), "shutdown"));
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> exit(0, "signal"), "shutdown"));
   }
 
   /**
@@ -124,12 +125,36 @@ public final class Shutdown {
    * @param reason for the log, e.g. "cannot listen on 127.0.0.1:9876"
    */
   public void exit(int code, String reason) {
-    end(code, reason);
+    Duration longest = grace;
+    synchronized (this) {
+      if (!begun) {
+        begun = true;
+        for (NamedStep step : steps) {
+          longest = longest.plus(step.deadline());
+        }
+      } else {
+        longest = null;
+      }
+    }
+    if (longest == null) {
+      Uninterruptibles.awaitUninterruptibly(ended);
+      return;
+    }
+    startFallback(code, reason, longest);
+    log.info("{}shutting down reason=\"{}\" exit_code={}", subject, reason, code);
+    for (NamedStep step = next(); step != null; step = next()) {
+      run(step);
+    }
+    log.info("{}shut down exit_code={}", subject, code);
+    System.out.flush();
+    System.err.flush();
+    ended.countDown();
+    ending.end(code, reason);
   }
 
   /** As {@link #exit}, for threads that a step may wait for: returns at once. */
   public void exitLater(int code, String reason) {
-    daemon("shutdown-" + code, () -> end(code, reason)).start();
+    Daemons.thread(() -> exit(code, reason), "shutdown-" + code).start();
   }
 
   /**
@@ -162,34 +187,6 @@ public final class Shutdown {
     ended.await();
   }
 
-  private void end(int code, String reason) {
-    Duration longest = grace;
-    synchronized (this) {
-      if (!begun) {
-        begun = true;
-        for (NamedStep step : steps) {
-          longest = longest.plus(step.deadline());
-        }
-      } else {
-        longest = null;
-      }
-    }
-    if (longest == null) {
-      awaitUninterruptibly();
-      return;
-    }
-    startFallback(code, reason, longest);
-    log.info("{}shutting down reason=\"{}\" exit_code={}", subject, reason, code);
-    for (NamedStep step = next(); step != null; step = next()) {
-      run(step);
-    }
-    log.info("{}shut down exit_code={}", subject, code);
-    System.out.flush();
-    System.err.flush();
-    ended.countDown();
-    ending.end(code, reason);
-  }
-
   private synchronized NamedStep next() {
     return steps.poll();
   }
@@ -200,8 +197,7 @@ public final class Shutdown {
   private static boolean run(NamedStep step) {
     long startNanos = System.nanoTime();
     Thread thread =
-        daemon(
-            "shutdown-" + step.name(),
+        Daemons.thread(
             () -> {
               try {
                 step.step().run();
@@ -209,7 +205,8 @@ public final class Shutdown {
                 // The next steps still have to run.
                 log.warn("shutdown step={} failed", step.name(), e);
               }
-            });
+            },
+            "shutdown-" + step.name());
     thread.start();
     try {
       thread.join(Math.max(1, step.deadline().toMillis()));
@@ -229,13 +226,12 @@ public final class Shutdown {
       thread.interrupt();
       return false;
     }
-    log.debug("shutdown step={} ms={}", step.name(), millisSince(startNanos));
+    log.debug("shutdown step={} ms={}", step.name(), (System.nanoTime() - startNanos) / 1_000_000);
     return true;
   }
 
   private void startFallback(int code, String reason, Duration longest) {
-    daemon(
-            "shutdown-fallback",
+    Daemons.thread(
             () -> {
               try {
                 if (ended.await(longest.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -246,30 +242,8 @@ public final class Shutdown {
               }
               // No logging: the log may be what hangs.
               ending.end(code, reason);
-            })
+            },
+            "shutdown-fallback")
         .start();
-  }
-
-  private void awaitUninterruptibly() {
-    boolean interrupted = false;
-    while (true) {
-      try {
-        ended.await();
-        break;
-      } catch (InterruptedException e) {
-        interrupted = true;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private static long millisSince(long startNanos) {
-    return (System.nanoTime() - startNanos) / 1_000_000;
-  }
-
-  private static Thread daemon(String name, Runnable task) {
-    return Daemons.thread(task, name);
   }
 }

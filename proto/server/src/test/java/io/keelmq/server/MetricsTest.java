@@ -10,19 +10,17 @@ import org.junit.jupiter.api.Test;
 class MetricsTest {
 
   @Test
-  void writesCountersGaugesAndHistograms() {
+  void writesCountersAndGauges() {
     var metrics = new Metrics();
     metrics.counter("keelmq_sends_total", "Sends.", "result").labelValues("ok").inc(3);
     metrics.gauge("keelmq_term", "Term.", () -> 7);
     metrics.gauges("keelmq_lag", "Lag.", callback -> callback.call(2, "n1"), "node");
-    metrics.seconds("keelmq_ack_seconds", "Acks.").observe(0.0015);
 
     String text = metrics.text();
 
     assertTrue(text.contains("keelmq_sends_total{result=\"ok\"} 3.0"), text);
     assertTrue(text.contains("keelmq_term 7.0"), text);
     assertTrue(text.contains("keelmq_lag{node=\"n1\"} 2.0"), text);
-    assertTrue(text.contains("keelmq_ack_seconds_bucket{le=\"0.0016\"} 1"), text);
     assertTrue(text.contains("keelmq_process_cpu_seconds_total"), text);
   }
 
@@ -60,7 +58,6 @@ class MetricsTest {
     for (Metrics part : List.of(first, other)) {
       part.counter("keelmq_sends_total", "Sends.", "result").labelValues("ok").inc(3);
       part.gauge("keelmq_term", "Term.", () -> 7);
-      part.seconds("keelmq_ack_seconds", "Acks.").observe(0.0015);
     }
     other.gauge("keelmq_only_here", "One part has it.", () -> 1);
 
@@ -72,9 +69,6 @@ class MetricsTest {
             "keelmq_sends_total{broker_group=\"g1\",result=\"ok\"} 3.0",
             "keelmq_term 7.0",
             "keelmq_term{broker_group=\"g1\"} 7.0",
-            "keelmq_ack_seconds_bucket{le=\"0.0016\"} 1",
-            "keelmq_ack_seconds_bucket{broker_group=\"g1\",le=\"0.0016\"} 1",
-            "keelmq_ack_seconds_count{broker_group=\"g1\"} 1",
             "keelmq_only_here{broker_group=\"g1\"} 1.0")) {
       assertTrue(text.contains(line + "\n"), () -> "expected " + line + " in\n" + text);
     }

@@ -1,8 +1,6 @@
 package io.keelmq.broker.operate.peers;
 
 import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.keelmq.common.HostPort;
@@ -44,11 +42,8 @@ final class NameServerLink {
   /** After reports without a reply for this long, a new connection is tried. */
   private static final Duration MAX_SILENCE = Duration.ofSeconds(5);
 
-  private static final int CONNECT_MILLIS = 2_000;
+  private static final long CUT_MILLIS = 200;
   private static final int MAX_REPLY_BYTES = 64 << 10;
-
-  /** Not more often than name servers permit; see their permitKeepAliveTime. */
-  private static final long KEEP_ALIVE_SECONDS = 10;
 
   private static final long NOTHING_SENT = -1;
 
@@ -99,15 +94,7 @@ final class NameServerLink {
       return;
     }
     if (channel == null) {
-      channel =
-          NettyChannelBuilder.forAddress(address.host(), address.port(), memberCalls.credentials())
-              .intercept(memberCalls)
-              .executor(registryThread)
-              .maxInboundMessageSize(MAX_REPLY_BYTES)
-              .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
-              .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-              .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-              .build();
+      channel = memberCalls.toNameServer(address, registryThread, MAX_REPLY_BYTES);
     }
     // The channel's own backoff grows to minutes; {@link #nextBackoffMillis} replaces it.
     channel.resetConnectBackoff();
@@ -176,7 +163,7 @@ final class NameServerLink {
     ManagedChannel opened = channel;
     if (opened != null && !opened.awaitTermination(Math.max(nanos, 0), TimeUnit.NANOSECONDS)) {
       opened.shutdownNow();
-      opened.awaitTermination(CONNECT_MILLIS / 10, TimeUnit.MILLISECONDS);
+      opened.awaitTermination(CUT_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 

@@ -157,7 +157,7 @@ final class SnapshotDownload extends SnapshotCopier {
         index,
         remote.files().size(),
         remote.bytes());
-    var staging = SnapshotStaging.open(storage, log, counters, this::isCancelled);
+    var staging = SnapshotStaging.open(storage, counters, this::isCancelled);
     boolean published = false;
     try {
       Failpoint.DOWNLOAD_BEGUN.hit();

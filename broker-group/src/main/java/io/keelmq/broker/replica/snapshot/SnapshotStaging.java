@@ -12,7 +12,6 @@ import io.keelmq.common.Sizes;
 import io.keelmq.raftlog.SegmentSummary;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.disk.Disk;
-import io.keelmq.raftlog.disk.DiskFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -75,10 +74,7 @@ final class SnapshotStaging {
   }
 
   static SnapshotStaging open(
-      RaftSnapshotStorage storage,
-      SegmentedLog log,
-      SnapshotCounters counters,
-      BooleanSupplier stopped)
+      RaftSnapshotStorage storage, SnapshotCounters counters, BooleanSupplier stopped)
       throws IOException {
     var writer = (LocalSnapshotWriter) storage.create(false);
     if (writer == null) {
@@ -262,10 +258,7 @@ final class SnapshotStaging {
    */
   void add(SnapshotFile file) throws IOException {
     Path path = path(file);
-    try (DiskFile written = disk.open(path)) {
-
-      written.force(true);
-    }
+    SnapshotFiles.force(disk, path);
     expect(expectedBytes - file.bytes());
     copiedBytes += file.bytes();
     counters.bytesCopied.add(file.bytes());

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.api;
 
+import com.google.common.base.Throwables;
 import io.grpc.Channel;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -60,6 +61,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -107,6 +109,21 @@ public final class GrpcServers {
 
     /** Ends waiting calls. Called once, before the group or the server is closed. */
     default void stop() {}
+
+    /** A protocol without services, which only learns what was applied. */
+    static Protocol listening(Consumer<List<Effect>> listener) {
+      return new Protocol() {
+        @Override
+        public List<ServerServiceDefinition> services() {
+          return List.of();
+        }
+
+        @Override
+        public void applied(List<Effect> effects) {
+          listener.accept(effects);
+        }
+      };
+    }
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(GrpcServers.class);
@@ -311,7 +328,7 @@ public final class GrpcServers {
               + listen
               + outer.orThese()
               + " cannot be opened: "
-              + rootMessage(e)
+              + Throwables.getRootCause(e).getMessage()
               + "; is it in use?",
           e);
     }
@@ -339,7 +356,7 @@ public final class GrpcServers {
     } catch (IOException | IllegalArgumentException e) {
       throw new IOException(
           "%s: port %d cannot be opened: %s; is it in use?"
-              .formatted(setting, number, rootMessage(e)),
+              .formatted(setting, number, Throwables.getRootCause(e).getMessage()),
           e);
     }
   }
@@ -358,14 +375,6 @@ public final class GrpcServers {
     if (!hosted.isEmpty() && hosted.stream().allMatch(group -> group.watch().isCutOff())) {
       remoting.orElseThrow().closeAll();
     }
-  }
-
-  private static String rootMessage(Throwable failure) {
-    Throwable cause = failure;
-    while (cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    return cause.getMessage();
   }
 
   /** Configures the socket of the client port. There is no other place that does. */

@@ -161,7 +161,6 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
   @Override
   public void listSubscriptions(
       ListSubscriptionsRequest request, StreamObserver<ListSubscriptionsResponse> caller) {
-    Observers.calm(caller);
     readAt(
         request.getCatalogueVersion(),
         caller,
@@ -205,8 +204,9 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
   @Override
   public void checkConversion(
       ConsumerGroup request, StreamObserver<CheckConversionResponse> caller) {
-    Observers.calm(caller);
-    read(caller, () -> ConsumerGroupConversion.check(context.replica().state(), request));
+    read(
+        Observers.calm(caller),
+        () -> ConsumerGroupConversion.check(context.replica().state(), request));
   }
 
   @Override
@@ -263,14 +263,12 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
   @Override
   public void listMessageIds(
       ListMessageIdsRequest request, StreamObserver<ListMessageIdsResponse> caller) {
-    Observers.calm(caller);
     readAt(request.getCatalogueVersion(), caller, () -> transfers.messageIds(request));
   }
 
   @Override
   public void listTopicUse(
       ListTopicUseRequest request, StreamObserver<ListTopicUseResponse> caller) {
-    Observers.calm(caller);
     readAt(
         request.getCatalogueVersion(),
         caller,
@@ -296,8 +294,7 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
 
   @Override
   public void isConsumed(IsConsumedRequest request, StreamObserver<IsConsumedResponse> caller) {
-    Observers.calm(caller);
-    read(caller, () -> transfers.isConsumed(request));
+    read(Observers.calm(caller), () -> transfers.isConsumed(request));
   }
 
   /** Runs a change on a thread that may read rows, and answers when it reports no failure. */
@@ -311,6 +308,7 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
 
   /** Answers when this group has applied a version of the catalogue; 0: any. */
   private <R> void readAt(long version, StreamObserver<R> caller, Supplier<R> answer) {
+    Observers.calm(caller);
     if (version == 0) {
       read(caller, answer);
       return;

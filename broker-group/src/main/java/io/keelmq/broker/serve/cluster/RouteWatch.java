@@ -1,8 +1,6 @@
 package io.keelmq.broker.serve.cluster;
 
 import io.grpc.ManagedChannel;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.StatusDetails;
@@ -31,13 +29,8 @@ import org.slf4j.LoggerFactory;
 public final class RouteWatch implements KnownRoutes, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(RouteWatch.class);
-
-  private static final int CONNECT_MILLIS = 2_000;
   private static final long CLOSE_MILLIS = 300;
   private static final int MAX_ROUTES_BYTES = 16 << 20;
-
-  /** Not more often than name servers permit; see their permitKeepAliveTime. */
-  private static final long KEEP_ALIVE_SECONDS = 10;
 
   private final long retryMillis;
   private final ScheduledExecutorService thread;
@@ -140,16 +133,7 @@ public final class RouteWatch implements KnownRoutes, AutoCloseable {
 
     Watch(HostPort server, MemberCalls memberCalls) {
       this.server = server;
-      // It connects with its first call.
-      this.channel =
-          NettyChannelBuilder.forAddress(server.host(), server.port(), memberCalls.credentials())
-              .intercept(memberCalls)
-              .executor(thread)
-              .maxInboundMessageSize(MAX_ROUTES_BYTES)
-              .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
-              .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-              .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-              .build();
+      this.channel = memberCalls.toNameServer(server, thread, MAX_ROUTES_BYTES);
     }
 
     void open() {

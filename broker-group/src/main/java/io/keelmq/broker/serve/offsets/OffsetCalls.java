@@ -12,7 +12,6 @@ import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.Names;
-import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.common.Observers;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.Code;
@@ -54,25 +53,6 @@ import java.util.stream.Collectors;
 public record OffsetCalls(BrokerGroups groups) {
   private static final long START_CALL_MILLIS = 2_000;
 
-  /**
-   * Where a consumer group is in a queue.
-   *
-   * @param committed 0 in a retry queue, and in a queue that was added after the group started,
-   *     until the group commits another offset
-   * @param epoch raised by each reset; see {@link SetOffsets.Commit}
-   * @param firstStoreMillis log time of the message at {@code firstOffset}; may be empty with a
-   *     commit
-   * @param lowestPull see {@link StateRecords.QueueStart}; empty with a commit
-   */
-  public record Position(
-      OptionalLong committed,
-      long epoch,
-      long firstOffset,
-      long endOffset,
-      OptionalLong firstStoreMillis,
-      OptionalLong lowestPull,
-      boolean awaitsPull) {}
-
   /** The broker group of a queue. A retry queue has one even before its first message. */
   public Optional<String> brokerGroupOf(String topic, int queue) {
     Optional<String> known = groups.topic(topic).flatMap(layout -> layout.groupOf(queue));
@@ -93,35 +73,24 @@ public record OffsetCalls(BrokerGroups groups) {
         .findFirst();
   }
 
-  /** Includes all commits that were acknowledged before the call. */
-  public CompletableFuture<Position> position(String consumerGroup, String topic, int queue) {
+  /**
+   * Where a consumer group is in a queue, with all commits that were acknowledged before the call.
+   * The committed offset is 0 in a retry queue, and in a queue that was added after the group
+   * started, until the group commits another one.
+   */
+  public CompletableFuture<GetPositionResponse> position(
+      String consumerGroup, String topic, int queue) {
     return position(consumerGroup, topic, queue, false);
   }
 
   /**
    * @param starts whether a consumer asks; see {@link StartOffsets}
    */
-  public CompletableFuture<Position> position(
+  public CompletableFuture<GetPositionResponse> position(
       String consumerGroup, String topic, int queue, boolean starts) {
     var request = positionRequest(consumerGroup, topic, queue).setStarts(starts).build();
     return callAtQueue(
-            topic, queue, OffsetsGrpc.getGetPositionMethod(), request, OffsetsAtLeader::position)
-        .thenApply(OffsetCalls::position);
-  }
-
-  private static Position position(GetPositionResponse found) {
-    return new Position(
-        found.hasCommittedOffset()
-            ? OptionalLong.of(found.getCommittedOffset())
-            : OptionalLong.empty(),
-        found.getEpoch(),
-        found.getFirstOffset(),
-        found.getEndOffset(),
-        found.hasFirstStoreMillis()
-            ? OptionalLong.of(found.getFirstStoreMillis())
-            : OptionalLong.empty(),
-        found.hasLowestPull() ? OptionalLong.of(found.getLowestPull()) : OptionalLong.empty(),
-        found.getAwaitsPull());
+        topic, queue, OffsetsGrpc.getGetPositionMethod(), request, OffsetsAtLeader::position);
   }
 
   /**
@@ -130,13 +99,13 @@ public record OffsetCalls(BrokerGroups groups) {
    *
    * @return empty if there is none; the leader then has it, or the reason
    */
-  public static Optional<Position> appliedPosition(
+  public static Optional<GetPositionResponse> appliedPosition(
       ServerContext home, String consumerGroup, String topic, int queue) {
     var answer =
         new OffsetsAtLeader(home)
             .appliedPosition(positionRequest(consumerGroup, topic, queue).build());
     return answer instanceof LeaderCall.Answer.Final<GetPositionResponse> found
-        ? Optional.of(position(found.response()))
+        ? Optional.of(found.response())
         : Optional.empty();
   }
 
@@ -251,41 +220,9 @@ public record OffsetCalls(BrokerGroups groups) {
   }
 
   /**
-   * Delivers a message again through the group's retry topic.
-   *
-   * @param reconsumeTimes the count with which it is delivered, from 1
+   * Delivers a message again through the retry topic, or without a delay makes it a dead letter.
    */
-  public CompletableFuture<Void> retry(
-      String consumerGroup,
-      String topic,
-      int queue,
-      long offset,
-      int reconsumeTimes,
-      long delayMillis) {
-    return sendBack(
-        SendBack.newBuilder()
-            .setConsumerGroup(consumerGroup)
-            .setTopic(topic)
-            .setQueue(queue)
-            .setOffset(offset)
-            .setReconsumeTimes(reconsumeTimes)
-            .setDelayMillis(delayMillis)
-            .build());
-  }
-
-  public CompletableFuture<Void> deadLetter(
-      String consumerGroup, String topic, int queue, long offset, int reconsumeTimes) {
-    return sendBack(
-        SendBack.newBuilder()
-            .setConsumerGroup(consumerGroup)
-            .setTopic(topic)
-            .setQueue(queue)
-            .setOffset(offset)
-            .setReconsumeTimes(reconsumeTimes)
-            .build());
-  }
-
-  private CompletableFuture<Void> sendBack(SendBack command) {
+  public CompletableFuture<Void> sendBack(SendBack command) {
     return callAtQueue(
             command.getTopic(),
             command.getQueue(),
@@ -394,9 +331,8 @@ public record OffsetCalls(BrokerGroups groups) {
     var calls = new ArrayList<CompletableFuture<R>>();
     byGroup.forEach(
         (group, all) -> {
-          for (int from = 0; from < all.size(); from += Limits.MAX_LOCKED_QUEUES) {
-            int to = Math.min(all.size(), from + Limits.MAX_LOCKED_QUEUES);
-            calls.add(call.apply(group, all.subList(from, to)));
+          for (List<T> some : Lists.partition(all, Limits.MAX_LOCKED_QUEUES)) {
+            calls.add(call.apply(group, some));
           }
         });
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))

@@ -1,10 +1,10 @@
 package io.keelmq.broker.serve.offsets;
 
 import io.grpc.MethodDescriptor;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.common.Observers;
 import io.keelmq.v1.GetPositionRequest;
 import io.keelmq.v1.GetPositionResponse;
 import io.keelmq.v1.LockedQueues;
@@ -87,8 +87,6 @@ public final class OffsetsService extends OffsetsGrpc.OffsetsImplBase {
       Q request,
       LeaderCall.AtLeader<R> atLeader,
       StreamObserver<R> caller) {
-    // With a cancel handler, an answer to a disconnected caller is dropped.
-    ((ServerCallStreamObserver<R>) caller).setOnCancelHandler(() -> {});
-    LeaderCall.start(context, method, request, atLeader, caller);
+    LeaderCall.start(context, method, request, atLeader, Observers.calm(caller));
   }
 }

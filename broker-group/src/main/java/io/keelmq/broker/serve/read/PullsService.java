@@ -37,14 +37,14 @@ public final class PullsService extends PullsGrpc.PullsImplBase {
 
   @Override
   public void fetch(FetchRequest request, StreamObserver<FetchResponse> caller) {
-    onCancel(caller, () -> {});
+    Observers.calm(caller);
     LeaderCall.start(
         context, PullsGrpc.getFetchMethod(), request, QueueFetch.of(context, request), caller);
   }
 
   @Override
   public void locate(LocateRequest request, StreamObserver<LocateResponse> caller) {
-    onCancel(caller, () -> {});
+    Observers.calm(caller);
     LeaderCall.start(
         context,
         PullsGrpc.getLocateMethod(),
@@ -68,7 +68,7 @@ public final class PullsService extends PullsGrpc.PullsImplBase {
     }
     var changed = new CompletableFuture<Void>();
     Runnable end = () -> changed.complete(null);
-    onCancel(caller, end);
+    ((ServerCallStreamObserver<?>) caller).setOnCancelHandler(end);
     Future<?> timeout =
         context
             .timer()
@@ -94,9 +94,5 @@ public final class PullsService extends PullsGrpc.PullsImplBase {
   public void stop() {
     stopping = true;
     open.forEach(changed -> changed.complete(null));
-  }
-
-  private static void onCancel(StreamObserver<?> caller, Runnable handler) {
-    ((ServerCallStreamObserver<?>) caller).setOnCancelHandler(handler);
   }
 }

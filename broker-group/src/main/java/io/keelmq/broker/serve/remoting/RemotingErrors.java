@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.remoting;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.common.Observers;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.ResponseCode;
@@ -25,24 +26,15 @@ public final class RemotingErrors {
   public static <R> CompletableFuture<R> future(Consumer<StreamObserver<R>> call) {
     var result = new CompletableFuture<R>();
     call.accept(
-        new StreamObserver<>() {
-          @Override
-          public void onNext(R response) {
-            result.complete(response);
-          }
-
-          @Override
-          public void onError(Throwable failure) {
-            result.completeExceptionally(of(failure));
-          }
-
-          @Override
-          public void onCompleted() {
-            if (!result.isDone()) {
-              onError(new IllegalStateException("the call ended without a response"));
-            }
-          }
-        });
+        Observers.of(
+            result::complete,
+            failure -> result.completeExceptionally(of(failure)),
+            () -> {
+              if (!result.isDone()) {
+                result.completeExceptionally(
+                    of(new IllegalStateException("the call ended without a response")));
+              }
+            }));
     return result;
   }
 

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.rocketmq;
 
+import com.google.common.collect.Lists;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.polls.ReceiptHandle;
@@ -173,8 +174,7 @@ final class DeliveredPolls {
   }
 
   private void report(Leadership leader, List<One> due) {
-    for (int from = 0; from < due.size(); from += MAX_HANDLES_PER_CALL) {
-      var some = List.copyOf(due.subList(from, Math.min(due.size(), from + MAX_HANDLES_PER_CALL)));
+    for (List<One> some : Lists.partition(due, MAX_HANDLES_PER_CALL)) {
       var request = ReportReachedRequest.newBuilder();
       some.forEach(one -> request.addReceiptHandles(one.handle()));
       context

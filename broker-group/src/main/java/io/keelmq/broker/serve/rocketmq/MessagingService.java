@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import static io.keelmq.common.Observers.calm;
+import static io.keelmq.common.Observers.respond;
 
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -182,9 +183,8 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
             Statuses.of(Code.MESSAGE_NOT_FOUND, "a batch of 0 messages was requested"));
       }
     } catch (PollRequest.InvalidRequest invalid) {
-      client.setOnCancelHandler(() -> {});
-      client.onNext(ReceiveMessageResponse.newBuilder().setStatus(invalid.status()).build());
-      client.onCompleted();
+      respond(
+          calm(client), ReceiveMessageResponse.newBuilder().setStatus(invalid.status()).build());
       return;
     }
     served
@@ -254,34 +254,29 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
 
   @Override
   public void pullMessage(PullMessageRequest request, StreamObserver<PullMessageResponse> caller) {
-    answer(calm(caller), PullMessageResponse.newBuilder().setStatus(NOT_IMPLEMENTED).build());
+    respond(calm(caller), PullMessageResponse.newBuilder().setStatus(NOT_IMPLEMENTED).build());
   }
 
   @Override
   public void updateOffset(
       UpdateOffsetRequest request, StreamObserver<UpdateOffsetResponse> caller) {
-    answer(calm(caller), UpdateOffsetResponse.newBuilder().setStatus(NOT_IMPLEMENTED).build());
+    respond(calm(caller), UpdateOffsetResponse.newBuilder().setStatus(NOT_IMPLEMENTED).build());
   }
 
   @Override
   public void getOffset(GetOffsetRequest request, StreamObserver<GetOffsetResponse> caller) {
-    answer(calm(caller), GetOffsetResponse.newBuilder().setStatus(NOT_IMPLEMENTED).build());
+    respond(calm(caller), GetOffsetResponse.newBuilder().setStatus(NOT_IMPLEMENTED).build());
   }
 
   @Override
   public void queryOffset(QueryOffsetRequest request, StreamObserver<QueryOffsetResponse> caller) {
-    answer(calm(caller), QueryOffsetResponse.newBuilder().setStatus(NOT_IMPLEMENTED).build());
+    respond(calm(caller), QueryOffsetResponse.newBuilder().setStatus(NOT_IMPLEMENTED).build());
   }
 
   @Override
   public void syncLiteSubscription(
       SyncLiteSubscriptionRequest request, StreamObserver<SyncLiteSubscriptionResponse> caller) {
     new LiteHandler(served, groups).sync(request, calm(caller));
-  }
-
-  private static <R> void answer(StreamObserver<R> caller, R response) {
-    caller.onNext(response);
-    caller.onCompleted();
   }
 
   /** The streams stay open: Python's SDK needs up to ten minutes to replace one. */

@@ -1,19 +1,16 @@
 package io.keelmq.broker.serve.rpc;
 
-import io.grpc.CallOptions;
 import io.grpc.Channel;
-import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.Context;
 import io.grpc.Contexts;
-import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.keelmq.common.BrokerGroupHeader;
+import io.keelmq.common.CallHeaders;
 import io.keelmq.edge.connections.ReplicaChannels;
 import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.edge.guard.MemberCalls;
@@ -44,6 +41,11 @@ public final class LeaderForwarder implements AutoCloseable {
 
   private static final Context.Key<Boolean> NAMES_GROUP =
       Context.keyWithDefault("keelmq-names-group", false);
+
+  private static final ClientInterceptor HOP =
+      CallHeaders.changing((method, headers) -> headers.put(MemberCalls.HOP, "1"));
+  private static final ClientInterceptor ELSEWHERE =
+      CallHeaders.changing((method, headers) -> headers.put(MemberCalls.ELSEWHERE, "1"));
 
   private final Function<String, Channel> channels;
   private final Runnable closeChannels;
@@ -76,7 +78,7 @@ public final class LeaderForwarder implements AutoCloseable {
    */
   public LeaderForwarder(
       MemberCalls memberCalls, Function<String, Channel> channels, Runnable closeChannels) {
-    this(channels, closeChannels, memberCalls, List.of(new Writes(MemberCalls.HOP), memberCalls));
+    this(channels, closeChannels, memberCalls, List.of(HOP, memberCalls));
   }
 
   private LeaderForwarder(
@@ -96,7 +98,7 @@ public final class LeaderForwarder implements AutoCloseable {
         channels,
         closeChannels,
         memberCalls,
-        List.of(new Writes(MemberCalls.HOP), memberCalls, BrokerGroupHeader.naming(group)));
+        List.of(HOP, memberCalls, BrokerGroupHeader.naming(group)));
   }
 
   /** Whether the call that is being started was forwarded by another replica. */
@@ -162,28 +164,11 @@ public final class LeaderForwarder implements AutoCloseable {
    * @param address host:port
    */
   public Channel elsewhere(String address) {
-    return ClientInterceptors.intercept(
-        channels.apply(address), memberCalls, new Writes(MemberCalls.ELSEWHERE));
+    return ClientInterceptors.intercept(channels.apply(address), memberCalls, ELSEWHERE);
   }
 
   @Override
   public void close() {
     closeChannels.run();
-  }
-
-  /** Adds a header whose presence says everything. */
-  private record Writes(Metadata.Key<String> header) implements ClientInterceptor {
-
-    @Override
-    public <Q, R> ClientCall<Q, R> interceptCall(
-        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-      return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
-        @Override
-        public void start(Listener<R> responses, Metadata headers) {
-          headers.put(header, "1");
-          super.start(responses, headers);
-        }
-      };
-    }
   }
 }

@@ -21,26 +21,4 @@ public record ReportedIdentity(
     String softwareVersion,
     long bootId,
     Optional<HostPort> stableAddress,
-    Optional<HostPort> outerAddress) {
-
-  /** Without a stable or outer address. */
-  public ReportedIdentity(
-      String brokerGroup,
-      String node,
-      String clientAddress,
-      String raftAddress,
-      String opsAddress,
-      String softwareVersion,
-      long bootId) {
-    this(
-        brokerGroup,
-        node,
-        clientAddress,
-        raftAddress,
-        opsAddress,
-        softwareVersion,
-        bootId,
-        Optional.empty(),
-        Optional.empty());
-  }
-}
+    Optional<HostPort> outerAddress) {}

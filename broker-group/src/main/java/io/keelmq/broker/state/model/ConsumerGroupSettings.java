@@ -49,17 +49,8 @@ public record ConsumerGroupSettings(
   }
 
   public ConsumerGroupSettings(
-      ConsumptionKind kind,
-      boolean fifo,
-      int maxAttempts,
-      boolean fromLatest,
-      long filterKeepMillis) {
-    this(kind, fifo, maxAttempts, fromLatest, filterKeepMillis, List.of());
-  }
-
-  public ConsumerGroupSettings(
       ConsumptionKind kind, boolean fifo, int maxAttempts, boolean fromLatest) {
-    this(kind, fifo, maxAttempts, fromLatest, DEFAULT_FILTER_KEEP_MILLIS);
+    this(kind, fifo, maxAttempts, fromLatest, DEFAULT_FILTER_KEEP_MILLIS, List.of());
   }
 
   /** The default settings of a kind. */

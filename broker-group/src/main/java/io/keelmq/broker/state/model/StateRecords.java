@@ -274,9 +274,6 @@ public final class StateRecords {
 
   public record ConsumerGroup(
       String name, long id, ConsumerGroupSettings settings, boolean paused) {
-    public ConsumerGroup(String name, long id, ConsumerGroupSettings settings) {
-      this(name, id, settings, false);
-    }
 
     public ConsumptionKind kind() {
       return settings.kind();

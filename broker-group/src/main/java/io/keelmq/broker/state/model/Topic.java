@@ -41,32 +41,6 @@ public record Topic(
     growths = List.copyOf(growths);
   }
 
-  /** A topic without names that expire. */
-  public Topic(
-      long id,
-      String name,
-      TopicType type,
-      int queues,
-      long retentionMillis,
-      long retentionBytes,
-      Optional<Spread> spread,
-      boolean brokerChoosesQueue,
-      Deduplication deduplication,
-      List<Growth> growths) {
-    this(
-        id,
-        name,
-        type,
-        queues,
-        retentionMillis,
-        retentionBytes,
-        spread,
-        brokerChoosesQueue,
-        deduplication,
-        growths,
-        0);
-  }
-
   /** A topic whose producers choose their queues. */
   public Topic(
       long id,
@@ -86,13 +60,8 @@ public record Topic(
         spread,
         false,
         Deduplication.DEFAULT,
-        List.of());
-  }
-
-  /** A topic whose queues are all in this broker group. */
-  public Topic(
-      long id, String name, TopicType type, int queues, long retentionMillis, long retentionBytes) {
-    this(id, name, type, queues, retentionMillis, retentionBytes, Optional.empty());
+        List.of(),
+        0);
   }
 
   public boolean isLite() {

@@ -9,7 +9,6 @@ import org.rocksdb.FlushOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
 import org.rocksdb.WriteOptions;
 
@@ -64,10 +63,6 @@ final class RocksDatabase implements AutoCloseable {
 
   WriteOptions writeOptions() {
     return writeOptions;
-  }
-
-  RocksIterator iterator(Table table) {
-    return db.newIterator(families.get(table), readOptions);
   }
 
   /** Keeps the rows of this moment readable. */

@@ -163,7 +163,8 @@ public final class Placements {
         Optional.of(spread),
         command.getBrokerChoosesQueue(),
         Deduplication.ofCode(command.getDeduplicationValue()),
-        growths);
+        growths,
+        0);
   }
 
   private Outcome create(LogEntryInfo entry, Optional<Topic> present, Topic wanted) {

@@ -15,6 +15,7 @@ import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.remoting.RemotingOptions;
 import io.keelmq.v1.Voter;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,7 +36,15 @@ class ReplicaReportsTest {
     replica.prepare(new Plan("cluster", "g0", members));
     var identity =
         new ReportedIdentity(
-            "g0", "n1", "127.0.0.1:20001", "127.0.0.1:10001", "127.0.0.1:30001", "test", 1);
+            "g0",
+            "n1",
+            "127.0.0.1:20001",
+            "127.0.0.1:10001",
+            "127.0.0.1:30001",
+            "test",
+            1,
+            Optional.empty(),
+            Optional.empty());
     reports =
         new ReplicaReports(
             identity, replica, replica, () -> true, RemotingOptions.DEFAULTS, () -> false);

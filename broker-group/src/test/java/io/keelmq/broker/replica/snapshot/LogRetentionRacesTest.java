@@ -208,7 +208,7 @@ class LogRetentionRacesTest {
             "n1");
     assertTrue(storage.init(null));
     Map<String, SnapshotFile> wanted = filesOf(log.sealedSegments());
-    var staging = SnapshotStaging.open(storage, log, counters, () -> false);
+    var staging = SnapshotStaging.open(storage, counters, () -> false);
     staging.keepWhatFits(SnapshotListing.of(wanted.keySet(), name -> wanted.get(name).listed()));
     SegmentSummary first = log.sealedSegments().get(0);
     Files.delete(first.sidecar());

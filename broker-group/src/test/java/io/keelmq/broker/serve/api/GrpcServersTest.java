@@ -18,7 +18,7 @@ import io.grpc.stub.ClientCalls;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.SocketCluster;
-import io.keelmq.broker.serve.cluster.KnownRoutes;
+import io.keelmq.broker.serve.cluster.NoRoutes;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -48,6 +48,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -101,7 +102,7 @@ class GrpcServersTest {
               MemoryBudget.standard(),
               Scheduler.SYSTEM,
               Timing.DEFAULT,
-              KnownRoutes.NONE);
+              new NoRoutes());
       second.serve(identity(), replica, replica, new ApiStats());
 
       String message = assertThrows(IOException.class, second::start).getMessage();
@@ -112,7 +113,8 @@ class GrpcServersTest {
   }
 
   private static ReportedIdentity identity() {
-    return new ReportedIdentity("g0", "n0", "", "", "", "test", 1);
+    return new ReportedIdentity(
+        "g0", "n0", "", "", "", "test", 1, Optional.empty(), Optional.empty());
   }
 
   /** A group with one replica has a leader before any listener is registered. */

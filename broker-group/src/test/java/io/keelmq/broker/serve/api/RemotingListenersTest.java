@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.memory.MemoryUse;
-import io.keelmq.broker.serve.cluster.KnownRoutes;
+import io.keelmq.broker.serve.cluster.NoRoutes;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
@@ -30,6 +30,7 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -53,12 +54,13 @@ class RemotingListenersTest {
           memory,
           Scheduler.SYSTEM,
           Timing.DEFAULT,
-          KnownRoutes.NONE);
+          new NoRoutes());
 
   @BeforeEach
   void serveAGroup() {
     // The group has no leader, so the threads of the server propose nothing.
-    var identity = new ReportedIdentity("g0", "n0", "", "", "", "test", 1);
+    var identity =
+        new ReportedIdentity("g0", "n0", "", "", "", "test", 1, Optional.empty(), Optional.empty());
     servers.serve(identity, group.replica(0), group.replica(0), new ApiStats());
   }
 

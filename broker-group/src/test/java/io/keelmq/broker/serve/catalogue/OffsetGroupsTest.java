@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.catalogue;
 
 import static io.keelmq.broker.serve.catalogue.TwoGroups.refused;
+import static io.keelmq.broker.serve.offsets.Positions.committed;
 import static io.keelmq.broker.state.testing.StateScript.batch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -26,6 +27,7 @@ import io.keelmq.v1.ImportOffsetsRequest;
 import io.keelmq.v1.ImportRetriesRequest;
 import io.keelmq.v1.ListHeldRequest;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.log.SendBack;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -92,7 +94,7 @@ class OffsetGroupsTest {
 
     groups.admin().convertConsumerGroup(toLease.build());
 
-    assertEquals(OptionalLong.of(0), get(calls.position("g", "t", queueIn("g1"))).committed());
+    assertEquals(OptionalLong.of(0), committed(get(calls.position("g", "t", queueIn("g1")))));
   }
 
   @Test
@@ -102,9 +104,18 @@ class OffsetGroupsTest {
         batch("p", 1, TestCommands.run("t", queueIn("g1"), 3, 0, batch.size(), List.of()))
             .command(),
         batch.asReadOnlyByteBuffer());
-    assertEquals(OptionalLong.of(0), get(calls.position("g", "%RETRY%g", 1)).committed());
+    assertEquals(OptionalLong.of(0), committed(get(calls.position("g", "%RETRY%g", 1))));
 
-    get(calls.retry("g", "t", queueIn("g1"), 1, 1, 60_000));
+    get(
+        calls.sendBack(
+            SendBack.newBuilder()
+                .setConsumerGroup("g")
+                .setTopic("t")
+                .setQueue(queueIn("g1"))
+                .setOffset(1)
+                .setReconsumeTimes(1)
+                .setDelayMillis(60_000)
+                .build()));
 
     var listed =
         groups
@@ -186,7 +197,7 @@ class OffsetGroupsTest {
     List.of("a", "b").forEach(id -> groups.send("g1", "t", id));
     groups.send("g0", "t", "c");
     commit(queueIn("g1"), 1);
-    assertEquals(OptionalLong.empty(), get(calls.position("g", "t", queueIn("g0"))).committed());
+    assertFalse(get(calls.position("g", "t", queueIn("g0"))).hasCommittedOffset());
 
     convert(ConsumerGroupKind.LEASE, false);
     convert(ConsumerGroupKind.LEASE, false);
@@ -203,8 +214,8 @@ class OffsetGroupsTest {
 
     assertEquals(List.of(held.getLease()), member.response().getLost().getLeasesList());
     assertEquals(Code.CONSUMER_GROUP_KIND_CONFLICT, member.error().getCode());
-    assertEquals(OptionalLong.of(0), get(calls.position("g", "t", queueIn("g0"))).committed());
-    assertEquals(OptionalLong.of(1), get(calls.position("g", "t", queueIn("g1"))).committed());
+    assertEquals(OptionalLong.of(0), committed(get(calls.position("g", "t", queueIn("g0")))));
+    assertEquals(OptionalLong.of(1), committed(get(calls.position("g", "t", queueIn("g1")))));
   }
 
   private boolean hasBegunAtImport(String home, long offset) {
@@ -225,12 +236,12 @@ class OffsetGroupsTest {
   @Test
   void anImportedGroupTakesKindOffsetInAllBrokerGroups() throws Exception {
     importGroup();
-    assertEquals(OptionalLong.of(2), get(calls.position("g", "t", queueIn("g1"))).committed());
+    assertEquals(OptionalLong.of(2), committed(get(calls.position("g", "t", queueIn("g1")))));
     assertFalse(hasBegunAtImport("g1", 2));
 
     for (String home : List.of("g1", "g0")) {
       assertEquals(
-          OptionalLong.of(2), get(calls.position("g", "t", queueIn(home), true)).committed());
+          OptionalLong.of(2), committed(get(calls.position("g", "t", queueIn(home), true))));
       assertTrue(hasBegunAtImport(home, 3));
       assertEquals(
           ConsumptionKind.OFFSET, groups.first.state().consumerGroup("g").orElseThrow().kind());
@@ -303,7 +314,7 @@ class OffsetGroupsTest {
         () -> groups.second.state().topic("grows").filter(topic -> topic.takes(1)).isPresent());
     groups.send("g1", "grows", "m");
 
-    assertEquals(OptionalLong.of(0), get(calls.position("g", "grows", 1)).committed());
+    assertEquals(OptionalLong.of(0), committed(get(calls.position("g", "grows", 1))));
     assertFalse(TwoGroups.isSubscribed(groups.second, "g", "grows"));
     assertTrue(
         NeededMessages.use(groups.second.state()).stream()

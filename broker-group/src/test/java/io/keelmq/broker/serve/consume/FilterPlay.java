@@ -116,7 +116,8 @@ final class FilterPlay {
     script.apply(
         TestCommands.createConsumerGroup(
             "g",
-            new ConsumerGroupSettings(ConsumptionKind.LEASE, fifo, 1_000, false, KEEP_MILLIS)));
+            new ConsumerGroupSettings(
+                ConsumptionKind.LEASE, fifo, 1_000, false, KEEP_MILLIS, List.of())));
     script.apply(TestCommands.subscribeGroup("g", "t"));
   }
 

@@ -51,7 +51,9 @@ class GroupFiltersTest {
     cluster.createTopic("t", 1);
     cluster.group.apply(
         TestCommands.createConsumerGroup(
-            "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 17, false, KEEP_MILLIS)));
+            "g",
+            new ConsumerGroupSettings(
+                ConsumptionKind.LEASE, false, 17, false, KEEP_MILLIS, List.of())));
     producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
     producer.opened();
   }
@@ -295,7 +297,8 @@ class GroupFiltersTest {
     cluster.group.apply(
         TestCommands.createConsumerGroup(
             "fifo",
-            new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 17, false, KEEP_MILLIS)));
+            new ConsumerGroupSettings(
+                ConsumptionKind.LEASE, true, 17, false, KEEP_MILLIS, List.of())));
     producer.publish(
         ++sequence,
         ApiCluster.run(

@@ -1,6 +1,8 @@
 package io.keelmq.broker.serve.offsets;
 
+import static io.keelmq.broker.serve.offsets.Positions.committed;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -22,11 +24,11 @@ class OffsetCallsTest {
       send.getMessageBuilder().setMessageId("m").setBody(ByteString.copyFromUtf8("m"));
       cluster.streams(0).send(send.build());
       var calls = new OffsetCalls(cluster.context(0).groups());
-      assertTrue(cluster.await(calls.position("g", "t", 0)).firstStoreMillis().isPresent());
+      assertTrue(cluster.await(calls.position("g", "t", 0)).hasFirstStoreMillis());
 
       cluster.await(calls.commit("g", "t", List.of(TestCommands.commit(0, 1, 0))));
 
-      assertTrue(cluster.await(calls.position("g", "t", 0)).firstStoreMillis().isEmpty());
+      assertFalse(cluster.await(calls.position("g", "t", 0)).hasFirstStoreMillis());
     }
   }
 
@@ -36,7 +38,7 @@ class OffsetCallsTest {
       var calls = new OffsetCalls(cluster.context(0).groups());
 
       assertEquals(
-          OptionalLong.of(0), cluster.await(calls.position("g", "%RETRY%g", 0)).committed());
+          OptionalLong.of(0), committed(cluster.await(calls.position("g", "%RETRY%g", 0))));
     }
   }
 }

@@ -323,7 +323,8 @@ class PolledLeasesTest {
     cluster.group.raised();
     cluster.group.apply(
         TestCommands.createConsumerGroup(
-            "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 17, false, 60_000)));
+            "g",
+            new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 17, false, 60_000, List.of())));
     asForwardedTo(0).receive(tagged("b").setLongPollingTimeout(Times.duration(0)));
     sdk(0).send(TestSdk.message("t", "m1", system -> system.setTag("a")));
     assertEquals(List.of("m1"), sdk(0).receive(tagged("a")).ids());

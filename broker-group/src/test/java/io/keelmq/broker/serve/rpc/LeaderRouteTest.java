@@ -8,7 +8,7 @@ import io.grpc.Context;
 import io.grpc.SynchronizationContext;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.memory.MemoryBudget;
-import io.keelmq.broker.serve.cluster.KnownRoutes;
+import io.keelmq.broker.serve.cluster.NoRoutes;
 import io.keelmq.broker.serve.cluster.ReachableBrokerGroups;
 import io.keelmq.broker.serve.rpc.LeaderRoute.Step;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
@@ -44,7 +44,7 @@ class LeaderRouteTest {
           watch,
           forwarder,
           stats,
-          new ReachableBrokerGroups("g0", KnownRoutes.NONE, port, forwarder, stats),
+          new ReachableBrokerGroups("g0", new NoRoutes(), port, forwarder, stats),
           port);
   private final List<String> reports = new ArrayList<>();
   private final LeaderRoute route = route();

@@ -71,7 +71,15 @@ final class Broker {
       nameServers.register(replica);
       var identity =
           new ReportedIdentity(
-              replica.group().name(), name, Network.addressOf(name), "", "", "simulated", 1);
+              replica.group().name(),
+              name,
+              Network.addressOf(name),
+              "",
+              "",
+              "simulated",
+              1,
+              Optional.empty(),
+              Optional.empty());
       services.serve(identity, replica, new FixedMembers(replica.group()), stats);
     }
     network.listen(host, services.definitions());

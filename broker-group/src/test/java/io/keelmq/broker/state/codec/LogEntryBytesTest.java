@@ -213,7 +213,7 @@ class LogEntryBytesTest {
           TestCommands.createConsumerGroup(
               "f", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 3, true)),
           TestCommands.createConsumerGroup(
-              "k", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, false, 0)),
+              "k", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 3, false, 0, List.of())),
           TestCommands.alterConsumerGroup("k", 7),
           TestCommands.alterConsumerGroup(
               "k", OptionalLong.empty(), OptionalInt.of(3), Optional.of(List.of(1_000L, 5_000L))),

@@ -239,7 +239,8 @@ class TimeJumpsTest {
 
   @Test
   void messagesThatNoFilterWantsOutliveAJump() {
-    var settings = new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 17, false, HOUR);
+    var settings =
+        new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 17, false, HOUR, List.of());
     script.apply(TestCommands.createConsumerGroup("g", settings));
     script.apply(TestCommands.subscribeGroup("g", "t"));
     var filter = new FilterText(FilterText.Kind.TAG, "a");

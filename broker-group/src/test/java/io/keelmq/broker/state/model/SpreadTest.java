@@ -17,7 +17,7 @@ class SpreadTest {
 
   @Test
   void aTopicWithoutSpreadHasAllItsQueuesAndAllTakeMessages() {
-    var topic = new Topic(1, "orders", TopicType.NORMAL, 2, 0, 0);
+    var topic = new Topic(1, "orders", TopicType.NORMAL, 2, 0, 0, Optional.empty());
 
     assertEquals(List.of(0, 1), topic.ownQueues());
     assertTrue(topic.has(1) && topic.takes(1));

@@ -86,12 +86,12 @@ class RowsTest {
   @Test
   void readsAndWritesTopicsOfBeforeTheyCouldBeSpread() {
     byte[] narrow = hex("0000000000000007 02 00000003 0000000000000064");
-    var topic = new Topic(7, "orders", TopicType.FIFO, 3, 100, 0);
+    var topic = new Topic(7, "orders", TopicType.FIFO, 3, 100, 0, Optional.empty());
     assertEquals(topic, Rows.topic("orders", narrow));
     assertArrayEquals(narrow, Rows.topic(topic));
 
     byte[] limited = hex("0000000000000007 02 00000003 0000000000000064 0000000000000400");
-    var small = new Topic(7, "orders", TopicType.FIFO, 3, 100, 1_024);
+    var small = new Topic(7, "orders", TopicType.FIFO, 3, 100, 1_024, Optional.empty());
     assertEquals(small, Rows.topic("orders", limited));
     assertArrayEquals(limited, Rows.topic(small));
   }

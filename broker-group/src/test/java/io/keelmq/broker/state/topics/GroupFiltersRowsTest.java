@@ -32,7 +32,9 @@ class GroupFiltersRowsTest {
     script.raised().topic("t", 1);
     script.apply(
         TestCommands.createConsumerGroup(
-            "g", new ConsumerGroupSettings(ConsumptionKind.LEASE, false, 17, false, KEEP_MILLIS)));
+            "g",
+            new ConsumerGroupSettings(
+                ConsumptionKind.LEASE, false, 17, false, KEEP_MILLIS, List.of())));
     script.apply(TestCommands.subscribeGroup("g", "t"));
   }
 

@@ -5,6 +5,7 @@ import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
+import io.keelmq.common.CallHeaders;
 import io.keelmq.common.CallSignature;
 import io.keelmq.edge.guard.AccessRules.Callers;
 import io.keelmq.server.tls.Certificates;
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
 final class Authentication {
 
   /** The address and the name of a console's user, with a comma between them. */
-  static final Metadata.Key<String> ACTS_FOR = key("keelmq-acts-for");
+  static final Metadata.Key<String> ACTS_FOR = CallHeaders.key("keelmq-acts-for");
 
   /** A call that arrives before the users checks this often whether they are there. */
   static final int EARLY_POLLS = 40;
@@ -312,9 +313,5 @@ final class Authentication {
 
   private static String text(Metadata headers, Metadata.Key<String> key) {
     return Objects.toString(headers.get(key), "");
-  }
-
-  static Metadata.Key<String> key(String name) {
-    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }
 }

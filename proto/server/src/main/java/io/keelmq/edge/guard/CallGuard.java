@@ -1,18 +1,14 @@
 package io.keelmq.edge.guard;
 
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.Context;
 import io.grpc.Contexts;
-import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import io.keelmq.common.CallHeaders;
 import io.keelmq.common.CallSignature;
 import io.keelmq.edge.connections.OpenConnections;
 import io.keelmq.edge.connections.OpenConnections.Use;
@@ -200,8 +196,7 @@ public final class CallGuard implements ServerInterceptor {
     }
 
     private String header(String name) {
-      return Objects.toString(
-          headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER)), "");
+      return Objects.toString(headers.get(CallHeaders.key(name)), "");
     }
   }
 
@@ -246,22 +241,12 @@ public final class CallGuard implements ServerInterceptor {
     if (signed == null || signed.authorization().isEmpty()) {
       return CallSignature.NONE;
     }
-    return new ClientInterceptor() {
-      @Override
-      public <Q, R> ClientCall<Q, R> interceptCall(
-          MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-        return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
-          @Override
-          public void start(Listener<R> responses, Metadata headers) {
-            if (!headers.containsKey(CallSignature.AUTHORIZATION)) {
-              headers.put(CallSignature.AUTHORIZATION, signed.authorization());
-              headers.discardAll(CallSignature.DATE_TIME);
-              headers.put(CallSignature.DATE_TIME, signed.dateTime());
-            }
-            super.start(responses, headers);
+    return CallHeaders.changing(
+        (method, headers) -> {
+          if (!headers.containsKey(CallSignature.AUTHORIZATION)) {
+            headers.put(CallSignature.AUTHORIZATION, signed.authorization());
+            CallHeaders.set(headers, CallSignature.DATE_TIME, signed.dateTime());
           }
-        };
-      }
-    };
+        });
   }
 }

@@ -7,13 +7,20 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.stub.MetadataUtils;
 import io.keelmq.common.BrokerGroupHeader;
+import io.keelmq.common.CallHeaders;
 import io.keelmq.common.CallSignature;
+import io.keelmq.common.HostPort;
 import io.keelmq.server.Dialer;
 import java.net.InetAddress;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * How this server proves to brokers and name servers that it belongs to their cluster. Immutable.
@@ -25,10 +32,10 @@ public record MemberCalls(ChannelCredentials credentials, ClientInterceptor head
     implements ClientInterceptor {
 
   /** Marks a call that a replica forwards to its leader. */
-  public static final Metadata.Key<String> HOP = Authentication.key("keelmq-hop");
+  public static final Metadata.Key<String> HOP = CallHeaders.key("keelmq-hop");
 
   /** Marks a call that a broker without a replica of the group forwards. */
-  public static final Metadata.Key<String> ELSEWHERE = Authentication.key("keelmq-elsewhere");
+  public static final Metadata.Key<String> ELSEWHERE = CallHeaders.key("keelmq-elsewhere");
 
   /** For a cluster without users and TLS. */
   public static final MemberCalls PLAIN =
@@ -42,6 +49,23 @@ public record MemberCalls(ChannelCredentials credentials, ClientInterceptor head
   /** The same, with connections that a dialer routes. */
   public MemberCalls through(Dialer dialer) {
     return new MemberCalls(dialer.dialing(credentials), headers);
+  }
+
+  /**
+   * A connection to a name server, which is opened by its first call.
+   *
+   * @param callbacks runs the callbacks of the calls
+   */
+  public ManagedChannel toNameServer(HostPort server, Executor callbacks, int maxResponseBytes) {
+    return NettyChannelBuilder.forAddress(server.host(), server.port(), credentials)
+        .intercept(this)
+        .executor(callbacks)
+        .maxInboundMessageSize(maxResponseBytes)
+        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, 2_000)
+        // Not more often than name servers permit; see their permitKeepAliveTime.
+        .keepAliveTime(10, TimeUnit.SECONDS)
+        .keepAliveTimeout(10, TimeUnit.SECONDS)
+        .build();
   }
 
   /** Headers that make the other server check, and audit, a member's calls as those of a user. */

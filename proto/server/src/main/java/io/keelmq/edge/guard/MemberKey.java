@@ -1,12 +1,8 @@
 package io.keelmq.edge.guard;
 
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
-import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
+import io.keelmq.common.CallHeaders;
 import io.keelmq.common.CallSignature;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -21,8 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class MemberKey {
 
-  static final Metadata.Key<String> HEADER =
-      Metadata.Key.of("keelmq-member", Metadata.ASCII_STRING_MARSHALLER);
+  static final Metadata.Key<String> HEADER = CallHeaders.key("keelmq-member");
 
   private static final String HMAC = "HmacSHA256";
   private static final String PURPOSE = "keelmq: calls between members";
@@ -64,20 +59,8 @@ final class MemberKey {
   }
 
   ClientInterceptor signer() {
-    return new ClientInterceptor() {
-      @Override
-      public <Q, R> ClientCall<Q, R> interceptCall(
-          MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-        return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
-          @Override
-          public void start(Listener<R> responses, Metadata headers) {
-            // A forwarded call has the headers of its caller, which may be a member too.
-            headers.discardAll(HEADER);
-            headers.put(HEADER, sign(method.getFullMethodName()));
-            super.start(responses, headers);
-          }
-        };
-      }
-    };
+    // A forwarded call has the headers of its caller, which may be a member too.
+    return CallHeaders.changing(
+        (method, headers) -> CallHeaders.set(headers, HEADER, sign(method)));
   }
 }

@@ -1,12 +1,12 @@
 package io.keelmq.broker.serve.remoting.consume;
 
 import io.keelmq.broker.serve.offsets.OffsetCalls;
-import io.keelmq.broker.serve.offsets.OffsetCalls.Position;
 import io.keelmq.broker.serve.read.SharedReadPoints;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.GetPositionResponse;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,14 +34,14 @@ final class Arrivals {
   }
 
   /** Has the result of {@link OffsetCalls#position}. */
-  CompletableFuture<Position> position(ServerContext home, ConsumedQueue at, int queue) {
+  CompletableFuture<GetPositionResponse> position(ServerContext home, ConsumedQueue at, int queue) {
     if (!home.groups().hosts(home)) {
       return inTurn(home, at, queue, false);
     }
     return readPoints.reach(home).thenCompose(isCurrent -> inTurn(home, at, queue, isCurrent));
   }
 
-  private CompletableFuture<Position> inTurn(
+  private CompletableFuture<GetPositionResponse> inTurn(
       ServerContext home, ConsumedQueue at, int queue, boolean isCurrent) {
     ReadPermits turns = permits.computeIfAbsent(home.group(), first -> new ReadPermits(AT_ONCE));
     Executor readers = home.port().bodyReads();
@@ -52,7 +52,7 @@ final class Arrivals {
             turn ->
                 isCurrent
                     ? OffsetCalls.appliedPosition(home, at.group(), at.topic(), queue)
-                    : Optional.<Position>empty(),
+                    : Optional.<GetPositionResponse>empty(),
             readers)
         // The replica may have left this broker.
         .exceptionally(failure -> Optional.empty())
@@ -64,7 +64,7 @@ final class Arrivals {
   }
 
   /** Without a leader each call takes long, and the line must not outlast the clients' patience. */
-  private CompletableFuture<Position> fromLeader(
+  private CompletableFuture<GetPositionResponse> fromLeader(
       ServerContext home, ConsumedQueue at, int queue, long dueNanos) {
     if (home.now() - dueNanos > 0) {
       throw RemotingErrors.of(

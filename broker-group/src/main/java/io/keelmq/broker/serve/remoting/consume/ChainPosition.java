@@ -1,8 +1,8 @@
 package io.keelmq.broker.serve.remoting.consume;
 
-import io.keelmq.broker.serve.offsets.OffsetCalls.Position;
 import io.keelmq.broker.state.model.StateRecords.QueueStart;
 import io.keelmq.route.QueueChain;
+import io.keelmq.v1.GetPositionResponse;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -14,18 +14,18 @@ import java.util.stream.Collectors;
  *
  * @param links by queue; without those whose broker group was removed
  */
-record ChainPosition(QueueChain chain, SortedMap<Integer, Position> links) {
+record ChainPosition(QueueChain chain, SortedMap<Integer, GetPositionResponse> links) {
 
   /** The first offset that is not committed; empty if the group has committed in no link. */
   OptionalLong committed() {
-    return links.values().stream().anyMatch(link -> link.committed().isPresent())
+    return links.values().stream().anyMatch(GetPositionResponse::hasCommittedOffset)
         ? OptionalLong.of(joined(this::next))
         : OptionalLong.empty();
   }
 
   /** See {@link QueueStart}. */
   boolean awaitsPull() {
-    return links.values().stream().anyMatch(Position::awaitsPull);
+    return links.values().stream().anyMatch(GetPositionResponse::getAwaitsPull);
   }
 
   /**
@@ -33,20 +33,19 @@ record ChainPosition(QueueChain chain, SortedMap<Integer, Position> links) {
    * start.
    */
   long lowestPull() {
-    return links.values().stream().anyMatch(link -> noted(link).isPresent())
-        ? joined(link -> noted(link).orElse(0))
+    return links.values().stream().anyMatch(ChainPosition::hasNote)
+        ? joined(link -> hasNote(link) ? link.getLowestPull() : 0)
         : QueueStart.NO_PULL;
   }
 
   /** Whether the group has neither committed nor pulled here. False if that is not known. */
   boolean isUntouched() {
     return !links.isEmpty()
-        && links.values().stream()
-            .allMatch(link -> link.lowestPull().orElse(0) == QueueStart.NO_PULL);
+        && links.values().stream().allMatch(link -> link.getLowestPull() == QueueStart.NO_PULL);
   }
 
-  private static OptionalLong noted(Position link) {
-    return link.lowestPull().stream().filter(offset -> offset != QueueStart.NO_PULL).findFirst();
+  private static boolean hasNote(GetPositionResponse link) {
+    return link.hasLowestPull() && link.getLowestPull() != QueueStart.NO_PULL;
   }
 
   /**
@@ -55,22 +54,22 @@ record ChainPosition(QueueChain chain, SortedMap<Integer, Position> links) {
    */
   boolean isResetFrom(long offset, boolean isPush) {
     return links.values().stream()
-            .anyMatch(link -> link.awaitsPull() && link.committed().isPresent())
+            .anyMatch(link -> link.getAwaitsPull() && link.hasCommittedOffset())
         && (isPush ? committed().orElseThrow() != offset : committed().orElseThrow() < offset);
   }
 
   long endOffset() {
-    Position last = links.get(chain.last().queue());
-    return chain.last().start() + (last == null ? 0 : last.endOffset());
+    GetPositionResponse last = links.get(chain.last().queue());
+    return chain.last().start() + (last == null ? 0 : last.getEndOffset());
   }
 
   long firstOffset() {
-    return joined(Position::firstOffset);
+    return joined(GetPositionResponse::getFirstOffset);
   }
 
   /** By queue: each broker group counts its resets itself. */
   Map<Integer, Long> epochs() {
-    return byQueue(Position::epoch);
+    return byQueue(GetPositionResponse::getEpoch);
   }
 
   /**
@@ -80,20 +79,20 @@ record ChainPosition(QueueChain chain, SortedMap<Integer, Position> links) {
     return firstOffset() == 0
         && links.values().stream()
             .allMatch(
-                link -> link.endOffset() == 0 || link.firstStoreMillis().orElse(0) > oldestMillis);
+                link -> link.getEndOffset() == 0 || link.getFirstStoreMillis() > oldestMillis);
   }
 
   /** Deleted messages of an earlier link must not take the group back from a later one. */
-  private long next(Position link) {
-    long committed = link.committed().orElse(0);
-    return links.size() > 1 ? Math.max(committed, link.firstOffset()) : committed;
+  private long next(GetPositionResponse link) {
+    long committed = link.getCommittedOffset();
+    return links.size() > 1 ? Math.max(committed, link.getFirstOffset()) : committed;
   }
 
-  private long joined(ToLongFunction<Position> offset) {
+  private long joined(ToLongFunction<GetPositionResponse> offset) {
     return chain.join(byQueue(offset));
   }
 
-  private Map<Integer, Long> byQueue(ToLongFunction<Position> value) {
+  private Map<Integer, Long> byQueue(ToLongFunction<GetPositionResponse> value) {
     return links.entrySet().stream()
         .collect(Collectors.toMap(Map.Entry::getKey, link -> value.applyAsLong(link.getValue())));
   }

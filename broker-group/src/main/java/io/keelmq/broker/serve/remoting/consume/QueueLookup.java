@@ -19,6 +19,7 @@ import io.keelmq.v1.AwaitChangeRequest;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.FetchResponse;
+import io.keelmq.v1.GetPositionResponse;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -183,9 +184,9 @@ final class QueueLookup {
   }
 
   private CompletableFuture<ChainPosition> inLinks(
-      ConsumedQueue at, IntFunction<CompletableFuture<OffsetCalls.Position>> read) {
+      ConsumedQueue at, IntFunction<CompletableFuture<GetPositionResponse>> read) {
     QueueChain chain = chain(at);
-    var asked = new TreeMap<Integer, CompletableFuture<OffsetCalls.Position>>();
+    var asked = new TreeMap<Integer, CompletableFuture<GetPositionResponse>>();
     if (chain.last().queue() == NO_QUEUE) {
       throw RemotingErrors.of(
           new RpcError(
@@ -199,7 +200,7 @@ final class QueueLookup {
     return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(
             all -> {
-              var found = new TreeMap<Integer, OffsetCalls.Position>();
+              var found = new TreeMap<Integer, GetPositionResponse>();
               asked.forEach((queue, answer) -> found.put(queue, answer.join()));
               return new ChainPosition(chain, found);
             });

@@ -28,6 +28,7 @@ import io.keelmq.v1.FetchRequest;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.ReadBatch;
+import io.keelmq.v1.log.SendBack;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -157,20 +158,18 @@ record SendBacks(
     wish.permit().require(Need.topic(found.topic(), Action.SUB));
     found.source().ifPresent(wish.permit()::requireBodyFrom);
     int times = Math.min(found.reconsumeTimes(), Integer.MAX_VALUE - FIRST_LEVEL);
-    CompletableFuture<Void> stored =
-        wish.level() < 0 || times >= wish.maxTimes()
-            ? calls.deadLetter(
-                wish.group(), found.topic(), found.queue(), found.offset(), times + 1)
-            : calls.retry(
-                wish.group(),
-                found.topic(),
-                found.queue(),
-                found.offset(),
-                times + 1,
-                context
-                    .options()
-                    .delayLevels()
-                    .millisOf(wish.level() == 0 ? FIRST_LEVEL + times : wish.level()));
+    var command =
+        SendBack.newBuilder()
+            .setConsumerGroup(wish.group())
+            .setTopic(found.topic())
+            .setQueue(found.queue())
+            .setOffset(found.offset())
+            .setReconsumeTimes(times + 1);
+    if (wish.level() >= 0 && times < wish.maxTimes()) {
+      int level = wish.level() == 0 ? FIRST_LEVEL + times : wish.level();
+      command.setDelayMillis(context.options().delayLevels().millisOf(level));
+    }
+    CompletableFuture<Void> stored = calls.sendBack(command.build());
     // A retry that fails again counts for the topic that it came from.
     String topic =
         found.source().filter(source -> QueueLookup.isRetries(found.topic())).orElse(found.topic());

@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.remoting.Connection;
 import io.keelmq.route.QueueChain.Link;
 import io.keelmq.v1.FetchResponse;
+import io.keelmq.v1.GetPositionResponse;
 import io.keelmq.v1.log.NotePull;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
@@ -42,10 +43,10 @@ record Starts(
     ChainPosition position = session.offset.position().orElseThrow();
     var notes = new ArrayList<CompletableFuture<Void>>();
     for (Link link : queues.stored(session.at.topic(), position.chain())) {
-      OffsetCalls.Position its = position.links().get(link.queue());
+      GetPositionResponse its = position.links().get(link.queue());
       long inLink = link.nearest(offset);
       if (its != null
-          && (its.awaitsPull() || (query.isLite() && inLink < its.lowestPull().orElse(0)))) {
+          && (its.getAwaitsPull() || (query.isLite() && inLink < its.getLowestPull()))) {
         notes.add(notePull(session.at, link, inLink, session.offset.epoch(link.queue())));
       }
     }

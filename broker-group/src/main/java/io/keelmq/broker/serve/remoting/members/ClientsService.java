@@ -1,11 +1,11 @@
 package io.keelmq.broker.serve.remoting.members;
 
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.common.Observers;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.ClientReport;
 import io.keelmq.v1.ClientReportResponse;
@@ -55,13 +55,14 @@ final class ClientsService extends RemotingClientsGrpc.RemotingClientsImplBase {
   @Override
   public void requestReport(
       RequestReportRequest request, StreamObserver<RequestReportResponse> caller) {
-    respond(caller, RequestReportResponse.newBuilder().setHasClients(self.report()).build());
+    Observers.respond(
+        caller, RequestReportResponse.newBuilder().setHasClients(self.report()).build());
   }
 
   @Override
   public void rebalance(RebalanceRequest request, StreamObserver<RebalanceResponse> caller) {
     self.rebalance(request.getGroupsList());
-    respond(caller, RebalanceResponse.getDefaultInstance());
+    Observers.respond(caller, RebalanceResponse.getDefaultInstance());
   }
 
   @Override
@@ -85,12 +86,11 @@ final class ClientsService extends RemotingClientsGrpc.RemotingClientsImplBase {
   }
 
   private static <R> void serve(AtLeader<R> work, StreamObserver<R> caller) {
-    // Without a handler, a response to a cancelled call throws.
-    ((ServerCallStreamObserver<R>) caller).setOnCancelHandler(() -> {});
+    Observers.calm(caller);
     work.run(
         answer -> {
           if (answer instanceof Answer.Final<R> done) {
-            respond(caller, done.response());
+            Observers.respond(caller, done.response());
           } else {
             RpcError why =
                 answer instanceof Answer.Refused<R> refused
@@ -99,10 +99,5 @@ final class ClientsService extends RemotingClientsGrpc.RemotingClientsImplBase {
             caller.onError(StatusDetails.toException(why.code(), why.message()));
           }
         });
-  }
-
-  private static <R> void respond(StreamObserver<R> caller, R response) {
-    caller.onNext(response);
-    caller.onCompleted();
   }
 }

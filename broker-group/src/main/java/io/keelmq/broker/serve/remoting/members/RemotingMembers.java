@@ -3,7 +3,6 @@ package io.keelmq.broker.serve.remoting.members;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerServiceDefinition;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.remoting.RecentCalls;
 import io.keelmq.broker.serve.remoting.RemotingContext;
@@ -12,7 +11,6 @@ import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
-import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
@@ -133,19 +131,12 @@ public final class RemotingMembers implements ClientDirectory {
     servers.addService(new ClientsService(leader, events, requests).bindService());
     servers.add(
         shared ->
-            new GrpcServers.Protocol() {
-              @Override
-              public List<ServerServiceDefinition> services() {
-                return List.of();
-              }
-
-              @Override
-              public void applied(List<Effect> effects) {
-                if (effects.isEmpty()) {
-                  leader.leadershipChanged();
-                }
-              }
-            });
+            GrpcServers.Protocol.listening(
+                effects -> {
+                  if (effects.isEmpty()) {
+                    leader.leadershipChanged();
+                  }
+                }));
   }
 
   /** Called before the port closes its connections, whose clients then stay members for a while. */

@@ -27,6 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -118,7 +119,8 @@ public abstract class ServingCluster implements AutoCloseable {
     ScriptedReplica replica = served.replica(node);
     server(node)
         .serve(
-            new ReportedIdentity(name, "n" + node, "", "", "", "test", 1),
+            new ReportedIdentity(
+                name, "n" + node, "", "", "", "test", 1, Optional.empty(), Optional.empty()),
             replica,
             replica,
             counters);

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.serve.offsets.OffsetCalls;
 import io.keelmq.broker.serve.remoting.consume.Pulls.Reader;
 import io.keelmq.broker.serve.remoting.consume.Sessions.Lookup;
 import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.route.QueueChain;
+import io.keelmq.v1.GetPositionResponse;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -110,13 +110,11 @@ class ClientOffsetTest {
         new TreeMap<>(
             Map.of(
                 3,
-                new OffsetCalls.Position(
-                    OptionalLong.of(committed),
-                    epoch,
-                    0,
-                    200,
-                    OptionalLong.of(1),
-                    OptionalLong.empty(),
-                    false))));
+                GetPositionResponse.newBuilder()
+                    .setCommittedOffset(committed)
+                    .setEpoch(epoch)
+                    .setEndOffset(200)
+                    .setFirstStoreMillis(1)
+                    .build())));
   }
 }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting.members;
 
+import static io.keelmq.broker.serve.offsets.Positions.committed;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
@@ -65,7 +66,7 @@ class RosterLeaderTest {
     assertInstanceOf(Answer.Final.class, cluster.await(list("far")));
     assertEquals(
         OptionalLong.of(0),
-        cluster.await(offsets.position("far", "%RETRY%far", 0, true)).committed());
+        committed(cluster.await(offsets.position("far", "%RETRY%far", 0, true))));
     assertInstanceOf(Answer.Refused.class, cluster.await(list("new")));
   }
 
