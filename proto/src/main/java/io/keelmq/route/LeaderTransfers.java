@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  *
  * <p>Keeps no state, so a run can stop at any point, and another one continues. Blocks.
  */
-public final class LeaderTransfers {
+public record LeaderTransfers(Groups groups) {
 
   /** The broker groups of a cluster. */
   public interface Groups {
@@ -34,12 +34,6 @@ public final class LeaderTransfers {
 
   /** How often the groups are asked whether a transfer has ended well. */
   static final int MAX_POLLS = 30;
-
-  private final Groups groups;
-
-  public LeaderTransfers(Groups groups) {
-    this.groups = groups;
-  }
 
   /** The remaining transfers. Groups with a problem keep their leaders. */
   public static List<Transfer> plan(List<BrokerGroupLeadership> groups) {

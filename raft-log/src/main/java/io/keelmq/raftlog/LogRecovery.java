@@ -20,21 +20,11 @@ import org.slf4j.LoggerFactory;
  * {@link CorruptLogException}. If damage can look the same, it marks the tail as in doubt. A crash
  * during recovery has the same effect as a crash before it.
  */
-final class LogRecovery {
+record LogRecovery(SegmentFiles files, long appliedFloor, LogStats stats) {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
 
   private static final int REWRITE_BYTES = 1 << 20;
-
-  private final SegmentFiles files;
-  private final long appliedFloor;
-  private final LogStats stats;
-
-  LogRecovery(SegmentFiles files, long appliedFloor, LogStats stats) {
-    this.files = files;
-    this.appliedFloor = appliedFloor;
-    this.stats = stats;
-  }
 
   /**
    * The log as found on disk; all of it is durable.

@@ -14,29 +14,14 @@ import java.util.function.Consumer;
 /**
  * What retention needs to know about this replica and its group to free disk space. Thread-safe.
  */
-final class ReplicaDiskSpace implements LeaderRetention.Host {
-
-  private final RaftReplicaOptions options;
-  private final ReplicaParts parts;
-  private final LeadershipView leadership;
-  private final StorageWatch storage;
-  private final Snapshots snapshots;
-  private final SnapshotCounters counters;
-
-  ReplicaDiskSpace(
-      RaftReplicaOptions options,
-      ReplicaParts parts,
-      LeadershipView leadership,
-      StorageWatch storage,
-      Snapshots snapshots,
-      SnapshotCounters counters) {
-    this.options = options;
-    this.parts = parts;
-    this.leadership = leadership;
-    this.storage = storage;
-    this.snapshots = snapshots;
-    this.counters = counters;
-  }
+record ReplicaDiskSpace(
+    RaftReplicaOptions options,
+    ReplicaParts parts,
+    LeadershipView leadership,
+    StorageWatch storage,
+    Snapshots snapshots,
+    SnapshotCounters counters)
+    implements LeaderRetention.Host {
 
   LeaderRetention retention(
       ReplicaFolder folder,

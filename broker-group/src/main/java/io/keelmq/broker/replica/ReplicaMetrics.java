@@ -15,25 +15,15 @@ import java.util.function.ToDoubleFunction;
 /**
  * Registers the metrics of a replica. Each value is read, at each scrape, from the part that counts
  * it. The values of parts that exist only while Raft runs are 0 before and after that.
+ *
+ * @param running empty before the replica takes part in its group, and after it has ended, when the
+ *     store must not be accessed
  */
-final class ReplicaMetrics {
+record ReplicaMetrics(
+    Metrics metrics, RaftReplica replica, Supplier<Optional<RaftMember>> running) {
 
   private static final double NANOS_PER_SECOND = 1e9;
   private static final double MILLIS_PER_SECOND = 1e3;
-
-  private final Metrics metrics;
-  private final RaftReplica replica;
-  private final Supplier<Optional<RaftMember>> running;
-
-  /**
-   * @param running empty before the replica takes part in its group, and after it has ended, when
-   *     the store must not be accessed
-   */
-  ReplicaMetrics(Metrics metrics, RaftReplica replica, Supplier<Optional<RaftMember>> running) {
-    this.metrics = metrics;
-    this.replica = replica;
-    this.running = running;
-  }
 
   void register(ReplicaFolder folder, Replies replies, LevelRange supported, InstantSource wall) {
     replication(replies);

@@ -37,7 +37,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Queries all name servers and replicas in parallel; silence means unreachable. Not thread-safe.
  */
-public final class ClusterSurvey {
+public record ClusterSurvey(ClientCore core, boolean withAbsentVoters) {
 
   private record AskedReplica(ReplicaRoute route, CompletableFuture<ReplicaStatus> status) {}
 
@@ -45,14 +45,6 @@ public final class ClusterSurvey {
       BrokerGroupRoute route,
       List<AskedReplica> replicas,
       CompletableFuture<ListReplicasResponse> members) {}
-
-  private final ClientCore core;
-  private final boolean withAbsentVoters;
-
-  public ClusterSurvey(ClientCore core, boolean withAbsentVoters) {
-    this.core = core;
-    this.withAbsentVoters = withAbsentVoters;
-  }
 
   /**
    * @param step how long each server may take

@@ -1,6 +1,5 @@
 package io.keelmq.broker.operate.peers;
 
-
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaControl.Plan;
@@ -14,21 +13,9 @@ import io.keelmq.v1.GetReplicaStatusRequest;
  * the group is below the highest level that this replica supports. A version without feature levels
  * reports none, which is also an answer. Immutable; no call blocks.
  */
-public final class LevelWatch {
+public record LevelWatch(String node, Replica replica, ReplicaControl control, Peers peers) {
 
   private static final long CALL_MILLIS = 1_000;
-
-  private final String node;
-  private final Replica replica;
-  private final ReplicaControl control;
-  private final Peers peers;
-
-  public LevelWatch(String node, Replica replica, ReplicaControl control, Peers peers) {
-    this.peers = peers;
-    this.node = node;
-    this.replica = replica;
-    this.control = control;
-  }
 
   public void poll() {
     if (!replica.leadership().isLeader()) {

@@ -29,22 +29,12 @@ import org.slf4j.LoggerFactory;
  * the name servers itself, because it may run before the broker watches routes. Immutable; its
  * calls block.
  */
-public final class QuorumProbe {
+public record QuorumProbe(List<HostPort> nameServers, String brokerGroup, Peers peers) {
 
   private static final Logger LOG = LoggerFactory.getLogger(QuorumProbe.class);
 
   private static final long CALL_MILLIS = 3_000;
   private static final long ROUTES_MILLIS = 1_500;
-
-  private final List<HostPort> nameServers;
-  private final String brokerGroup;
-  private final Peers peers;
-
-  public QuorumProbe(List<HostPort> nameServers, String brokerGroup, Peers peers) {
-    this.nameServers = nameServers;
-    this.brokerGroup = brokerGroup;
-    this.peers = peers;
-  }
 
   /**
    * @param wantedLeader the node that must lead the group; empty: any node

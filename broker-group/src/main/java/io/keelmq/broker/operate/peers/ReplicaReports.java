@@ -18,34 +18,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** The reports of this replica to the name servers. Thread-safe: it keeps no state. */
-public final class ReplicaReports implements ReplicaFacts {
-
-  private final ReportedIdentity identity;
-  private final Replica replica;
-  private final ReplicaControl control;
-  private final BooleanSupplier present;
-  private final RemotingOptions remoting;
-  private final BooleanSupplier withdrawn;
-
-  /**
-   * @param present see {@link ReplicaFacts#isPresent}
-   * @param withdrawn whether Remoting clients should use other brokers
-   */
-  public ReplicaReports(
-      ReportedIdentity identity,
-      Replica replica,
-      ReplicaControl control,
-      BooleanSupplier present,
-      RemotingOptions remoting,
-      BooleanSupplier withdrawn) {
-    this.remoting = remoting;
-    this.withdrawn = withdrawn;
-    this.present = present;
-    this.identity = identity;
-    this.replica = replica;
-    this.control = control;
-  }
+/**
+ * The reports of this replica to the name servers. Thread-safe: it keeps no state.
+ *
+ * @param present see {@link ReplicaFacts#isPresent}
+ * @param withdrawn whether Remoting clients should use other brokers
+ */
+public record ReplicaReports(
+    ReportedIdentity identity,
+    Replica replica,
+    ReplicaControl control,
+    BooleanSupplier present,
+    RemotingOptions remoting,
+    BooleanSupplier withdrawn)
+    implements ReplicaFacts {
 
   @Override
   public boolean isPresent() {

@@ -20,19 +20,13 @@ import org.slf4j.LoggerFactory;
  * set-aside-2} and so on. It contains messages that were acknowledged, so it is moved instead of
  * deleted. Of these folders the newest {@link #KEPT} are kept. Not thread-safe.
  */
-public final class Quarantine {
+public record Quarantine(Path dataFolder) {
 
   private static final Logger LOG = LoggerFactory.getLogger(Quarantine.class);
 
   static final int KEPT = 1;
   private static final String PREFIX = "set-aside-";
   private static final Disk DISK = new RealDisk();
-
-  private final Path dataFolder;
-
-  public Quarantine(Path dataFolder) {
-    this.dataFolder = dataFolder;
-  }
 
   /**
    * Moves everything except the lock, earlier quarantine folders and what belongs to no replica

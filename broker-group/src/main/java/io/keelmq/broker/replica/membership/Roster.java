@@ -14,15 +14,7 @@ import java.util.Optional;
  * <p>From their first change on, the members are in the state's rows. Before that, and for members
  * that this replica has not applied yet, the plan in its identity is used.
  */
-public final class Roster {
-
-  private final ReplicaIdentity identity;
-  private final StateView state;
-
-  public Roster(ReplicaIdentity identity, StateView state) {
-    this.identity = identity;
-    this.state = state;
-  }
+public record Roster(ReplicaIdentity identity, StateView state) {
 
   /** The member with this Raft address, which does not change with the incarnation. */
   Optional<Member> at(PeerId peer) {

@@ -23,18 +23,10 @@ import java.util.function.Consumer;
 /**
  * The calls of the Admin service about users and quotas, at the first broker group. Thread-safe.
  */
-public final class AccessCalls {
+public record AccessCalls(ServerContext context, Accounts accounts) {
 
   private static final Answer<ChangeAccessResponse> DONE =
       new Answer.Final<>(ChangeAccessResponse.getDefaultInstance());
-
-  private final ServerContext context;
-  private final Accounts accounts;
-
-  public AccessCalls(ServerContext context, Accounts accounts) {
-    this.context = context;
-    this.accounts = accounts;
-  }
 
   /** Includes the users of this broker's file, and no secrets. */
   public AccessList list(StateView state) {

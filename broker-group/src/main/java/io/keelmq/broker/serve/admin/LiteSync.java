@@ -34,19 +34,11 @@ import java.util.function.Consumer;
  * Changes the names of a lite topic that a client gets. Runs at the leader of the first broker
  * group. Clients repeat their whole set every 30 s, so only the difference goes into the log.
  * Immutable.
+ *
+ * @param request has passed {@link #check}
  */
-public final class LiteSync implements AtLeader<SyncLiteNamesResponse> {
-
-  private final ServerContext context;
-  private final SyncLiteNamesRequest request;
-
-  /**
-   * @param request has passed {@link #check}
-   */
-  public LiteSync(ServerContext context, SyncLiteNamesRequest request) {
-    this.context = context;
-    this.request = request;
-  }
+public record LiteSync(ServerContext context, SyncLiteNamesRequest request)
+    implements AtLeader<SyncLiteNamesResponse> {
 
   /** Returns what is wrong with a request, whatever the state is. */
   public static Optional<RpcError> check(SyncLiteNamesRequest request) {

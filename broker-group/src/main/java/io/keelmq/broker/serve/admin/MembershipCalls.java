@@ -33,13 +33,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** The membership calls, executed on the leader. Stateless except for its port. */
-final class MembershipCalls {
-
-  private final Membership membership;
-
-  MembershipCalls(Membership membership) {
-    this.membership = membership;
-  }
+record MembershipCalls(Membership membership) {
 
   static Optional<RpcError> check(JoinReplicaRequest request) {
     return request.getNode().isEmpty() || request.getRaftAddress().isEmpty()

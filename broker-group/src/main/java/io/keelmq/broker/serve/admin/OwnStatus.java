@@ -19,17 +19,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /** The status that a replica reports. Thread-safe, stateless except for its ports. */
-public final class OwnStatus implements Supplier<ReplicaStatus> {
-
-  private final ReportedIdentity identity;
-  private final Replica replica;
-  private final ReplicaControl control;
-
-  public OwnStatus(ReportedIdentity identity, Replica replica, ReplicaControl control) {
-    this.identity = identity;
-    this.replica = replica;
-    this.control = control;
-  }
+public record OwnStatus(ReportedIdentity identity, Replica replica, ReplicaControl control)
+    implements Supplier<ReplicaStatus> {
 
   @Override
   public ReplicaStatus get() {

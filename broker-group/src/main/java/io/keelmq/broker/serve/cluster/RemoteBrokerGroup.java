@@ -20,15 +20,7 @@ import java.util.function.Consumer;
  * from the name servers, so calls that only the leader can serve are forwarded there. It has no
  * state. Thread-safe.
  */
-final class RemoteBrokerGroup implements Replica {
-
-  private final String name;
-  private final KnownRoutes routes;
-
-  RemoteBrokerGroup(String name, KnownRoutes routes) {
-    this.name = name;
-    this.routes = routes;
-  }
+record RemoteBrokerGroup(String name, KnownRoutes routes) implements Replica {
 
   @Override
   public void propose(Proposal proposal) {

@@ -22,17 +22,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** Recalls delayed messages and ends transactions. Thread-safe. */
-final class HeldHandler {
-
-  private final ServiceContext served;
-  private final ServedBrokerGroups groups;
-  private final AdminChanges changes;
-
-  HeldHandler(ServiceContext served, ServedBrokerGroups groups, AdminChanges changes) {
-    this.served = served;
-    this.groups = groups;
-    this.changes = changes;
-  }
+record HeldHandler(ServiceContext served, ServedBrokerGroups groups, AdminChanges changes) {
 
   /** The broker group that has the message; empty if no such group is known. */
   private Optional<ServiceContext> holder(HeldHandle handle) {

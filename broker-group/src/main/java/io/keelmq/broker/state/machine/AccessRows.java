@@ -23,17 +23,7 @@ import java.util.Optional;
  *
  * <p>Owned by the apply thread.
  */
-final class AccessRows {
-
-  private final Tables tables;
-  private final Counters counters;
-  private final Catalogue catalogue;
-
-  AccessRows(Tables tables, Counters counters, Catalogue catalogue) {
-    this.tables = tables;
-    this.counters = counters;
-    this.catalogue = catalogue;
-  }
+record AccessRows(Tables tables, Counters counters, Catalogue catalogue) {
 
   Outcome put(PutAccess command) {
     Optional<Outcome> wrong = catalogue.checkIsFirst().or(() -> check(command));

@@ -40,21 +40,10 @@ import java.util.TreeSet;
  *
  * <p>Owned by the apply thread.
  */
-public final class QueueLocks {
+public record QueueLocks(
+    Tables tables, Counters counters, Deadlines deadlines, ConsumerGroups groups) {
   /** Stands for the group's retry topic, whose queue is locked before its first retry exists. */
   private static final long RETRY_TOPIC = 0;
-
-  private final Tables tables;
-  private final Counters counters;
-  private final Deadlines deadlines;
-  private final ConsumerGroups groups;
-
-  public QueueLocks(Tables tables, Counters counters, Deadlines deadlines, ConsumerGroups groups) {
-    this.tables = tables;
-    this.counters = counters;
-    this.deadlines = deadlines;
-    this.groups = groups;
-  }
 
   /** The lock may be past its deadline. */
   public static Optional<QueueLock> find(TableReads tables, String group, String topic, int queue) {

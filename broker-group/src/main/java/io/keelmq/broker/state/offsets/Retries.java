@@ -41,40 +41,20 @@ import java.util.function.LongPredicate;
  *
  * <p>Owned by the apply thread.
  */
-public final class Retries {
+public record Retries(
+    Tables tables,
+    ConsumerGroups groups,
+    Queues queues,
+    RetryTopics retryTopics,
+    DeadLetterTopics deadLetterTopics,
+    DeadLetters deadLetters,
+    HeldMessages held,
+    MessageIds messageIds) {
   /**
    * Repeats are recognized among the message ids, with the id of the consumer group in place of a
    * topic's. The two never have the same id, so no producer can reach these rows.
    */
   private static final String NO_CLIENT = "";
-
-  private final Tables tables;
-  private final ConsumerGroups groups;
-  private final Queues queues;
-  private final RetryTopics retryTopics;
-  private final DeadLetterTopics deadLetterTopics;
-  private final DeadLetters deadLetters;
-  private final HeldMessages held;
-  private final MessageIds messageIds;
-
-  public Retries(
-      Tables tables,
-      ConsumerGroups groups,
-      Queues queues,
-      RetryTopics retryTopics,
-      DeadLetterTopics deadLetterTopics,
-      DeadLetters deadLetters,
-      HeldMessages held,
-      MessageIds messageIds) {
-    this.tables = tables;
-    this.groups = groups;
-    this.queues = queues;
-    this.retryTopics = retryTopics;
-    this.deadLetterTopics = deadLetterTopics;
-    this.deadLetters = deadLetters;
-    this.held = held;
-    this.messageIds = messageIds;
-  }
 
   /**
    * @param ordinal a number that no message id of the entry has

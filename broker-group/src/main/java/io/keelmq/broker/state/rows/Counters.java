@@ -8,7 +8,7 @@ import io.keelmq.broker.state.table.Tables;
 /**
  * Numbers that are stored as rows: the next id, and how many topics, groups and other things exist.
  */
-public final class Counters {
+public record Counters(Tables tables) {
 
   public static final String TOPICS = "topics";
   public static final String CONSUMER_GROUPS = "groups";
@@ -39,12 +39,6 @@ public final class Counters {
    * letter topic.
    */
   public static final String DEAD_LETTERS_DROPPED = "deaddropped";
-
-  private final Tables tables;
-
-  public Counters(Tables tables) {
-    this.tables = tables;
-  }
 
   /** An id that was never returned before, from 1. */
   public long nextId() {

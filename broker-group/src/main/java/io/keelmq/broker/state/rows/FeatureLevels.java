@@ -24,13 +24,7 @@ import java.util.Optional;
  * command is checked against the level at its log entry, so all replicas decide alike. Owned by the
  * apply thread.
  */
-public final class FeatureLevels {
-
-  private final Tables tables;
-
-  public FeatureLevels(Tables tables) {
-    this.tables = tables;
-  }
+public record FeatureLevels(Tables tables) {
 
   public static Features read(TableReads tables) {
     return tables

@@ -29,7 +29,7 @@ import java.util.function.Consumer;
  *
  * <p>Owned by the apply thread.
  */
-public final class Timers {
+public record Timers(Tables tables, Deadlines deadlines) {
 
   /**
    * The timers of a topic that has any.
@@ -73,14 +73,6 @@ public final class Timers {
               .orElse(listedMillis),
           nowMillis);
     }
-  }
-
-  private final Tables tables;
-  private final Deadlines deadlines;
-
-  public Timers(Tables tables, Deadlines deadlines) {
-    this.tables = tables;
-    this.deadlines = deadlines;
   }
 
   /** The number of timers in the line of a topic. */

@@ -33,17 +33,7 @@ import java.util.Optional;
  *
  * <p>Owned by the apply thread.
  */
-public final class LiteSends {
-
-  private final Tables tables;
-  private final Counters counters;
-  private final Deadlines deadlines;
-
-  public LiteSends(Tables tables, Counters counters, Deadlines deadlines) {
-    this.tables = tables;
-    this.counters = counters;
-    this.deadlines = deadlines;
-  }
+public record LiteSends(Tables tables, Counters counters, Deadlines deadlines) {
 
   /**
    * Checks the runs of a command that go to lite topics.

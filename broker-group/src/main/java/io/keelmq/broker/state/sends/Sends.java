@@ -33,7 +33,13 @@ import java.util.Optional;
  *
  * <p>Owned by the apply thread.
  */
-public final class Sends {
+public record Sends(
+    Tables tables,
+    Queues queues,
+    HeldMessages held,
+    Producers producers,
+    MessageIds messageIds,
+    LiteSends lite) {
 
   /** Before a client id: the place of such an id is the position to which its send is bound. */
   private static final String BOUND = "bound:";
@@ -45,28 +51,6 @@ public final class Sends {
           ? command.getClientId()
           : command.getLaterClientIds(run - 1);
     }
-  }
-
-  private final Tables tables;
-  private final Queues queues;
-  private final Producers producers;
-  private final MessageIds messageIds;
-  private final HeldMessages held;
-  private final LiteSends lite;
-
-  public Sends(
-      Tables tables,
-      Queues queues,
-      HeldMessages held,
-      Producers producers,
-      MessageIds messageIds,
-      LiteSends lite) {
-    this.tables = tables;
-    this.queues = queues;
-    this.held = held;
-    this.producers = producers;
-    this.messageIds = messageIds;
-    this.lite = lite;
   }
 
   /**

@@ -26,19 +26,13 @@ import java.util.TreeSet;
  *
  * <p>Owned by the apply thread.
  */
-public final class AddedQueues {
+public record AddedQueues(Tables tables) {
 
   /**
    * What a new part of a dead letter topic inherits from. Any broker group may have another part,
    * so all are asked, and no queue waits for their answers.
    */
   static final int NO_QUEUE = Limits.MAX_QUEUES;
-
-  private final Tables tables;
-
-  public AddedQueues(Tables tables) {
-    this.tables = tables;
-  }
 
   /** The number of queues that a topic had before it got more; empty if it never did. */
   static OptionalInt first(TableReads tables, long topicId) {

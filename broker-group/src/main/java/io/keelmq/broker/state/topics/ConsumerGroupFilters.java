@@ -31,13 +31,7 @@ import java.util.Optional;
  *
  * <p>Owned by the apply thread.
  */
-public final class ConsumerGroupFilters {
-
-  private final Tables tables;
-
-  public ConsumerGroupFilters(Tables tables) {
-    this.tables = tables;
-  }
+public record ConsumerGroupFilters(Tables tables) {
 
   /** The number of the newest filter that a group ever had at a topic; 0 if it had none. */
   public static int newest(TableReads tables, long topicId, long groupId) {

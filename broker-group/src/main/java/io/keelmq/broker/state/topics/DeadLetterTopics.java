@@ -32,16 +32,7 @@ import java.util.Optional;
  *
  * <p>Owned by the apply thread.
  */
-public final class DeadLetterTopics {
-  private final Tables tables;
-  private final Counters counters;
-  private final Topics topics;
-
-  public DeadLetterTopics(Tables tables, Counters counters, Topics topics) {
-    this.tables = tables;
-    this.counters = counters;
-    this.topics = topics;
-  }
+public record DeadLetterTopics(Tables tables, Counters counters, Topics topics) {
 
   public static DeadLetterSettings settings(TableReads tables, String topic) {
     return tables

@@ -23,7 +23,8 @@ import java.util.Optional;
  * <p>Messages that fail in a dead letter topic itself are dropped. Otherwise they would be
  * redelivered for ever. Owned by the apply thread.
  */
-public final class DeadLetters {
+public record DeadLetters(
+    Tables tables, Counters counters, DeadLetterTopics topics, Queues queues) {
 
   public static final String TOPIC_PREFIX = Names.DEAD_LETTERS;
 
@@ -35,18 +36,6 @@ public final class DeadLetters {
    * @param rows number of rows that were added
    */
   public record DeadLettered(OffsetSet offsets, int rows) {}
-
-  private final Tables tables;
-  private final Counters counters;
-  private final DeadLetterTopics topics;
-  private final Queues queues;
-
-  public DeadLetters(Tables tables, Counters counters, DeadLetterTopics topics, Queues queues) {
-    this.tables = tables;
-    this.counters = counters;
-    this.topics = topics;
-    this.queues = queues;
-  }
 
   /** Whether the group's dead letter topic exists or can be created. */
   public boolean hasPlace(ConsumerGroup group) {

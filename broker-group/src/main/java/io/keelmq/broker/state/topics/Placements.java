@@ -34,17 +34,7 @@ import java.util.Optional;
  *
  * <p>Owned by the apply thread.
  */
-public final class Placements {
-
-  private final Tables tables;
-  private final Topics topics;
-  private final Catalogue catalogue;
-
-  public Placements(Tables tables, Topics topics, Catalogue catalogue) {
-    this.tables = tables;
-    this.topics = topics;
-    this.catalogue = catalogue;
-  }
+public record Placements(Tables tables, Topics topics, Catalogue catalogue) {
 
   public Outcome apply(LogEntryInfo entry, PlaceTopic command) {
     if (TopicType.ofCode(command.getTypeValue()) == TopicType.LITE) {

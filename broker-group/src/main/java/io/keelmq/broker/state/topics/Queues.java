@@ -32,7 +32,7 @@ import java.util.Optional;
  *
  * <p>Owned by the apply thread.
  */
-public final class Queues {
+public record Queues(Tables tables, Deadlines deadlines) {
 
   /**
    * Retention checks a queue at most this often, so that a busy queue is not trimmed run by run.
@@ -42,14 +42,6 @@ public final class Queues {
   private static final long MAX_TRIM_INTERVAL_MILLIS = 60_000;
 
   private static final int RUNS_OF_FIRST_READ = 8;
-
-  private final Tables tables;
-  private final Deadlines deadlines;
-
-  public Queues(Tables tables, Deadlines deadlines) {
-    this.tables = tables;
-    this.deadlines = deadlines;
-  }
 
   public static QueueRow find(TableReads tables, long topicId, int queue) {
     return tables

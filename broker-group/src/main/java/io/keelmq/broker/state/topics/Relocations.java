@@ -28,13 +28,7 @@ import java.util.Optional;
  *
  * <p>Owned by the apply thread.
  */
-public final class Relocations {
-
-  private final Tables tables;
-
-  public Relocations(Tables tables) {
-    this.tables = tables;
-  }
+public record Relocations(Tables tables) {
 
   /**
    * @param positions of the copies, in bytes from the start of the entry

@@ -34,23 +34,13 @@ import java.util.stream.Stream;
  *
  * <p>Owned by the apply thread.
  */
-public final class RetryDrops {
+public record RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) {
 
   /** Each retry changes up to four rows. */
   private static final int PER_STEP = Limits.SWEEP_ROWS / 4;
 
   /** A row whose key ends with the log index and the end of the range. Its value is the start. */
   private record Drop(long logIndex, Range rest) {}
-
-  private final Tables tables;
-  private final Deadlines deadlines;
-  private final HeldMessages held;
-
-  public RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) {
-    this.tables = tables;
-    this.deadlines = deadlines;
-    this.held = held;
-  }
 
   /**
    * The retries from the new offset on stay, because a consumer that reconnects can undo a reset.

@@ -28,7 +28,7 @@ import java.util.Optional;
  *
  * <p>Owned by the apply thread.
  */
-public final class RetryMarks {
+public record RetryMarks(Tables tables, Queues queues, ConsumerGroups groups) {
 
   /** The time that Java's consumers give a listener. */
   private static final long RESERVED_MILLIS = 15 * 60_000;
@@ -39,16 +39,6 @@ public final class RetryMarks {
   private static final int MAX_MOVED = 64;
   private static final char CLOSED = 'X';
   private static final char RESERVED = 'V';
-
-  private final Tables tables;
-  private final Queues queues;
-  private final ConsumerGroups groups;
-
-  public RetryMarks(Tables tables, Queues queues, ConsumerGroups groups) {
-    this.tables = tables;
-    this.queues = queues;
-    this.groups = groups;
-  }
 
   public static boolean isClosed(TableReads tables, long partId, long offset) {
     return tables.get(Table.CATALOG, key(partId, CLOSED, offset)).isPresent();

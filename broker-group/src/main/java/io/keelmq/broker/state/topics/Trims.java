@@ -25,15 +25,7 @@ import java.util.function.ToLongFunction;
  *
  * <p>Owned by the apply thread.
  */
-public final class Trims {
-
-  private final Tables tables;
-  private final Deadlines deadlines;
-
-  public Trims(Tables tables, Deadlines deadlines) {
-    this.tables = tables;
-    this.deadlines = deadlines;
-  }
+public record Trims(Tables tables, Deadlines deadlines) {
 
   /**
    * @param keptFrom the offset from which a size limit deletes nothing in the queue of a trim

@@ -19,24 +19,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** The items of docs/production.md that one server can check. Thread-safe. */
-public final class ProductionGaps {
+/**
+ * The items of docs/production.md that one server can check. Thread-safe.
+ *
+ * @param ofProgram gaps in other settings than those of security
+ */
+public record ProductionGaps(EdgeSecurity security, InstantSource wall, List<Gap> ofProgram) {
 
   private static final Duration RENEW_WITHIN = Duration.ofDays(14);
   private static final int MIN_SECRET_LENGTH = 16;
-
-  private final EdgeSecurity security;
-  private final InstantSource wall;
-  private final List<Gap> ofProgram;
-
-  /**
-   * @param ofProgram gaps in other settings than those of security
-   */
-  public ProductionGaps(EdgeSecurity security, InstantSource wall, List<Gap> ofProgram) {
-    this.security = security;
-    this.wall = wall;
-    this.ofProgram = ofProgram;
-  }
 
   public static Gap gap(String found, String action) {
     return Gap.newBuilder().setFound(found).setAction(action).build();

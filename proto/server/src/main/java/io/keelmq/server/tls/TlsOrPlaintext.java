@@ -74,17 +74,10 @@ public final class TlsOrPlaintext {
   }
 
   /** Puts a {@link Choice} in front of each connection. */
-  private static final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
-
-    private final InternalProtocolNegotiator.ProtocolNegotiator tls;
-    private final InternalProtocolNegotiator.ProtocolNegotiator plaintext;
-
-    Negotiator(
-        InternalProtocolNegotiator.ProtocolNegotiator tls,
-        InternalProtocolNegotiator.ProtocolNegotiator plaintext) {
-      this.tls = tls;
-      this.plaintext = plaintext;
-    }
+  private record Negotiator(
+      InternalProtocolNegotiator.ProtocolNegotiator tls,
+      InternalProtocolNegotiator.ProtocolNegotiator plaintext)
+      implements InternalProtocolNegotiator.ProtocolNegotiator {
 
     @Override
     public AsciiString scheme() {
