@@ -1,5 +1,8 @@
 package io.keelmq.client;
 
+import static io.keelmq.client.Replacement.find;
+import static io.keelmq.client.Replacement.refused;
+
 import io.keelmq.common.ChecksumReport;
 import io.keelmq.common.ChecksumReport.Difference;
 import io.keelmq.v1.Code;
@@ -237,13 +240,5 @@ public final class Rebuilding {
 
   private Optional<ReplicaStatus> status(GroupReplica member) {
     return group.statusAt(member.getClientAddress());
-  }
-
-  private static Optional<GroupReplica> find(List<GroupReplica> members, String node) {
-    return members.stream().filter(member -> member.getNode().equals(node)).findFirst();
-  }
-
-  private static RequestRejected refused(String why) {
-    return new RequestRejected(Code.PRECONDITION_FAILED, why);
   }
 }

@@ -250,7 +250,7 @@ public final class Replacement {
     };
   }
 
-  private static Optional<GroupReplica> find(List<GroupReplica> members, String node) {
+  static Optional<GroupReplica> find(List<GroupReplica> members, String node) {
     return members.stream().filter(member -> member.getNode().equals(node)).findFirst();
   }
 
@@ -258,7 +258,7 @@ public final class Replacement {
     return members.stream().map(GroupReplica::getNode).toList();
   }
 
-  private static RequestRejected refused(String why) {
+  static RequestRejected refused(String why) {
     return new RequestRejected(Code.PRECONDITION_FAILED, why);
   }
 }

@@ -158,13 +158,7 @@ record LogRecovery(SegmentFiles files, long appliedFloor, LogStats stats) {
     try (DiskFile file = files.open(path)) {
       var header = SegmentHeader.read(file, path, base);
       Sidecar sidecar = hasSidecar ? readOrRebuild(file, path, base) : rebuild(file, path, base);
-      if (file.size() != sidecar.index().bytes()) {
-        throw new CorruptLogException(
-            path,
-            Math.min(file.size(), sidecar.index().bytes()),
-            "a sealed segment of " + sidecar.index().bytes() + " bytes",
-            file.size() + " bytes");
-      }
+      sidecar.requireSize(path, file.size());
       return new SealedSegment(path, header, sidecar, files.readers());
     }
   }

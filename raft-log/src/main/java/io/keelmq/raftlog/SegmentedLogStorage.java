@@ -48,10 +48,6 @@ public final class SegmentedLogStorage implements LogStorage {
    */
   private volatile LogRecord specialAtEnd;
 
-  public SegmentedLogStorage(SegmentedLog log) {
-    this(log, () -> false, data -> {});
-  }
-
   /**
    * @param passingOver whether the calling thread is skipping an entry and discards its bytes:
    *     JRaft's iterator requests the bytes of each entry that it leaves. Must be false on every
@@ -59,13 +55,6 @@ public final class SegmentedLogStorage implements LogStorage {
    *     would send it to the follower like that
    * @param arrivals receives the bytes of the last data entry of each batch before it is written,
    *     committed or not, on the writing thread; it must not change the buffer
-   */
-  public SegmentedLogStorage(
-      SegmentedLog log, BooleanSupplier passingOver, Consumer<ByteBuffer> arrivals) {
-    this(log, passingOver, arrivals, record -> false);
-  }
-
-  /**
    * @param startsSegment see {@link SegmentedLog#append(List, Predicate)}
    */
   public SegmentedLogStorage(

@@ -169,4 +169,16 @@ record Sidecar(SegmentIndex index, int checksum, int contentChecksum) {
     }
     return values;
   }
+
+  /** Throws {@link CorruptLogException} if the sealed segment has another size than its index. */
+  void requireSize(Path segment, long bytes) {
+    long expected = index.bytes();
+    if (bytes != expected) {
+      throw new CorruptLogException(
+          segment,
+          Math.min(bytes, expected),
+          "a sealed segment of " + expected + " bytes",
+          bytes + " bytes");
+    }
+  }
 }

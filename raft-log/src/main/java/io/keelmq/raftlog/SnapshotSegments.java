@@ -111,13 +111,7 @@ record SnapshotSegments(Path folder, List<Long> sealed, long tail, int tailBytes
       throws IOException {
     try (DiskFile file = disk.open(path)) {
       SegmentHeader.read(file, path, base);
-      if (file.size() != sidecar.index().bytes()) {
-        throw new CorruptLogException(
-            path,
-            Math.min(file.size(), sidecar.index().bytes()),
-            "a sealed segment of " + sidecar.index().bytes() + " bytes",
-            file.size() + " bytes");
-      }
+      sidecar.requireSize(path, file.size());
     }
   }
 

@@ -21,7 +21,7 @@ class AdoptStorageTest {
   void reportsTheReplacedTermUntilTheLogIsReset() throws Exception {
     var folder = Path.of("/snapshot");
     var log = TestLogs.open(fs);
-    var storage = new SegmentedLogStorage(log);
+    var storage = TestStorage.on(log);
     storage.appendEntries(dataEntries(1, 5, 3));
     log.linkUpTo(5, folder);
     storage.truncateSuffix(2);
@@ -43,7 +43,7 @@ class AdoptStorageTest {
   void reportsNoEntryIfTheSnapshotHasTheSameTerm() throws Exception {
     var folder = Path.of("/snapshot");
     var log = TestLogs.open(fs);
-    var storage = new SegmentedLogStorage(log);
+    var storage = TestStorage.on(log);
     storage.appendEntries(dataEntries(1, 9, 3));
     log.linkUpTo(5, folder);
 
@@ -56,7 +56,7 @@ class AdoptStorageTest {
   void skipsAppendedEntriesThatTheSnapshotContains() throws Exception {
     var folder = Path.of("/snapshot");
     var log = TestLogs.open(fs);
-    var storage = new SegmentedLogStorage(log);
+    var storage = TestStorage.on(log);
     storage.appendEntries(dataEntries(1, 9, 3));
     log.linkUpTo(9, folder);
     storage.truncateSuffix(5);
@@ -72,7 +72,7 @@ class AdoptStorageTest {
   @Test
   void aGapPoisonsTheLog() {
     var log = TestLogs.open(fs);
-    var storage = new SegmentedLogStorage(log);
+    var storage = TestStorage.on(log);
     storage.appendEntries(dataEntries(1, 9, 3));
     assertTrue(log.poison().isEmpty());
 

@@ -72,7 +72,7 @@ class JRaftNodeTest {
         new DefaultJRaftServiceFactory() {
           @Override
           public LogStorage createLogStorage(String uri, RaftOptions raftOptions) {
-            return new SegmentedLogStorage(log);
+            return TestStorage.on(log);
           }
         };
     var options = new NodeOptions();

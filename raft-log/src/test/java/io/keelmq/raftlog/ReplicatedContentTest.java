@@ -87,7 +87,7 @@ class ReplicatedContentTest {
         new DefaultJRaftServiceFactory() {
           @Override
           public LogStorage createLogStorage(String uri, RaftOptions raftOptions) {
-            return new SegmentedLogStorage(log);
+            return TestStorage.on(log);
           }
         });
     options.setFsm(new Ignorant());

@@ -72,19 +72,19 @@ class SegmentedLogStorageTest {
   @Test
   void aConfigurationAtTheEndIsNotReadFromItsFile() {
     var log = open(fs);
-    var writer = new SegmentedLogStorage(log);
+    var writer = TestStorage.on(log);
     writer.appendEntry(configuration(1, 1, "a:1", null));
     writer.truncateSuffix(0);
     assertNull(writer.getEntry(1));
     writer.appendEntry(configuration(1, 2, "b:1", null));
-    var restarted = new SegmentedLogStorage(log);
+    var restarted = TestStorage.on(log);
     configurations(restarted);
 
     log.close();
 
     assertEquals(new LogId(1, 2), writer.getEntry(1).getId());
     assertEquals(List.of(PeerId.parsePeer("b:1")), restarted.getEntry(1).getPeers());
-    assertNull(new SegmentedLogStorage(log).getEntry(1), "the file is closed");
+    assertNull(TestStorage.on(log).getEntry(1), "the file is closed");
   }
 
   @Test
@@ -317,7 +317,7 @@ class SegmentedLogStorageTest {
   @Test
   void reportsNothingAfterTheLogWasClosed() {
     var log = open(fs);
-    var storage = new SegmentedLogStorage(log);
+    var storage = TestStorage.on(log);
     storage.appendEntries(dataEntries(1, 9, 1));
     var entry = storage.getEntry(1);
 
@@ -331,7 +331,8 @@ class SegmentedLogStorageTest {
   void passesTheLastDataEntryOfABatchToTheListener() {
     var arrived = new ArrayList<ByteBuffer>();
     var storage =
-        new SegmentedLogStorage(open(fs), () -> false, data -> arrived.add(data.duplicate()));
+        new SegmentedLogStorage(
+            open(fs), () -> false, data -> arrived.add(data.duplicate()), record -> false);
     var batch = new ArrayList<>(dataEntries(1, 4, 1));
     batch.add(configuration(5, 1, "a:1", null));
 
@@ -354,11 +355,11 @@ class SegmentedLogStorageTest {
   }
 
   private SegmentedLogStorage storage(CrashFs disk) {
-    return new SegmentedLogStorage(open(disk));
+    return TestStorage.on(open(disk));
   }
 
   private SegmentedLogStorage storage(CrashFs disk, BooleanSupplier passingOver) {
-    return new SegmentedLogStorage(open(disk), passingOver, data -> {});
+    return new SegmentedLogStorage(open(disk), passingOver, data -> {}, record -> false);
   }
 
   private SegmentedLog open(CrashFs disk) {

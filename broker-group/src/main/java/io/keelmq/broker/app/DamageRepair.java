@@ -200,7 +200,6 @@ final class DamageRepair {
   /** Returns false if the group could not continue without this replica in any of the polls. */
   private boolean awaitOthers(Owner owner, Throwable damage, long maxPolls)
       throws IOException, UnusableFolderException {
-
     try {
       for (long polls = 0; !shutdown.hasBegun(); polls++) {
         Optional<String> lack = others.lackWithout(owner, overrideIn(damage));

@@ -185,7 +185,7 @@ final class HostedReplica {
             damage,
             this::transferLeadership);
     this.ownMetrics = metrics();
-    BrokerMetrics.api(ownMetrics, stats);
+    stats.register(ownMetrics);
     damage.register(ownMetrics);
     repair.register(ownMetrics);
   }
@@ -270,7 +270,6 @@ final class HostedReplica {
   /** Serves and reports the open replica. */
   void serve(Port of) {
     port = of;
-
     boolean started = false;
     try {
       startParts(replica.orElseThrow());

@@ -228,10 +228,8 @@ public final class RestoredFolders implements BackupRestorer {
       Optional<Path> first = there.findFirst();
       if (first.isPresent()) {
         throw new IllegalArgumentException(
-            target
-                + " is not empty, it has "
-                + first.get().getFileName()
-                + ": name another folder");
+            "%s is not empty, it has %s: name another folder"
+                .formatted(target, first.get().getFileName()));
       }
     }
   }

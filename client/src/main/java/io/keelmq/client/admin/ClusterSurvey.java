@@ -81,10 +81,8 @@ public record ClusterSurvey(ClientCore core, boolean withAbsentVoters) {
               });
       throw new Unavailable(
           Code.NO_LEADER,
-          "no name server answered within "
-              + Durations.text(step)
-              + ": "
-              + String.join("; ", problems));
+          "no name server answered within %s: %s"
+              .formatted(Durations.text(step), String.join("; ", problems)));
     }
     return new ClusterStatus(servers, askReplicas(table, servers, step));
   }

@@ -49,10 +49,6 @@ final class ReadBuffer {
       }
     }
 
-    int queue() {
-      return batch.getQueue();
-    }
-
     boolean isEmpty() {
       return taken == batch.getCount();
     }

@@ -35,13 +35,13 @@ final class ChangePreviews {
     if (Collections.frequency(
             List.of(request.getDelete(), hasRetention, request.hasPurgeTo()), true)
         != 1) {
-      return Optional.of(RpcError.invalid("expected one of delete, a retention and purge_to"));
+      return RpcError.badArgument("expected one of delete, a retention and purge_to");
     }
     if (request.getPurgeTo().getOffset() < 0 || request.getPurgeTo().getTimeMillis() < 0) {
-      return Optional.of(RpcError.invalid("expected an offset or a time from 0"));
+      return RpcError.badArgument("expected an offset or a time from 0");
     }
     if (request.getRetentionMillis() < 0 || request.getRetentionBytes() < 0) {
-      return Optional.of(RpcError.invalid("expected a retention from 0"));
+      return RpcError.badArgument("expected a retention from 0");
     }
     return RequestChecks.topic(request.getTopic());
   }

@@ -63,7 +63,7 @@ final class InspectService extends InspectGrpc.InspectImplBase {
         request,
         request.getTopic().isEmpty() || request.getConsumerGroup().isEmpty()
             ? Optional.empty()
-            : Optional.of(RpcError.invalid("expected a topic or a consumer group, found both")),
+            : RpcError.badArgument("expected a topic or a consumer group, found both"),
         caller,
         isLate -> group.activity(request));
   }

@@ -98,23 +98,21 @@ final class MessageSearch {
 
   static Optional<RpcError> check(FindMessagesRequest request) {
     if (request.getSerializedSize() > MAX_REQUEST_BYTES) {
-      return Optional.of(RpcError.invalid("a search has at most " + MAX_REQUEST_BYTES + " bytes"));
+      return RpcError.badArgument("a search has at most " + MAX_REQUEST_BYTES + " bytes");
     }
     if (request.getMax() < 0 || request.getMax() > MAX_MESSAGES || request.getMaxBodyBytes() < 0) {
-      return Optional.of(
-          RpcError.invalid(
-              "expected max from 0 to " + MAX_MESSAGES + ", and max_body_bytes from 0"));
+      return RpcError.badArgument(
+          "expected max from 0 to " + MAX_MESSAGES + ", and max_body_bytes from 0");
     }
     if (request.getNewest() && request.hasPosition()) {
-      return Optional.of(RpcError.invalid("expected newest or position, found both"));
+      return RpcError.badArgument("expected newest or position, found both");
     }
     if (request.getBackward() && (request.getNewest() || request.getPending())) {
-      return Optional.of(RpcError.invalid("backward excludes newest and pending"));
+      return RpcError.badArgument("backward excludes newest and pending");
     }
     if (request.getTextBytes().size() > SearchTerms.MAX_TEXT_BYTES) {
-      return Optional.of(
-          RpcError.invalid(
-              "the text of a search has at most " + SearchTerms.MAX_TEXT_BYTES + " bytes"));
+      return RpcError.badArgument(
+          "the text of a search has at most " + SearchTerms.MAX_TEXT_BYTES + " bytes");
     }
     return RequestChecks.topic(request.getTopic()).or(() -> TagFilter.check(request.getTags()));
   }

@@ -272,12 +272,7 @@ public final class LeaderRetention {
       for (int i = 1; i < copies; i++) {
         proposer.accept(new Proposal(Optional.empty(), command, List.of(), outcome -> {}));
       }
-      proposer.accept(
-          new Proposal(
-              Optional.empty(),
-              command,
-              List.of(),
-              outcome -> later(() -> ended(outcome, () -> trimmed(which, now, copies)))));
+      propose(command, () -> trimmed(which, now, copies));
     }
   }
 
@@ -288,6 +283,11 @@ public final class LeaderRetention {
 
   private long firstOffset(Trim trim) {
     return state.bounds(trim.getTopicId(), trim.getQueue()).firstOffset();
+  }
+
+  private void propose(LogCommand command, Runnable proceed) {
+    Consumer<ProposalOutcome> done = outcome -> later(() -> ended(outcome, proceed));
+    proposer.accept(new Proposal(Optional.empty(), command, List.of(), done));
   }
 
   private void ended(ProposalOutcome outcome, Runnable proceed) {
@@ -375,12 +375,7 @@ public final class LeaderRetention {
    * disk space. A command without an effect of its own avoids that.
    */
   private void move(LogCommand command) {
-    proposer.accept(
-        new Proposal(
-            Optional.empty(),
-            command,
-            List.of(),
-            outcome -> later(() -> ended(outcome, () -> busy.set(false)))));
+    propose(command, () -> busy.set(false));
   }
 
   /** Returns true if there was something to trim. */

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica.retention;
 
+import com.google.common.collect.Lists;
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 
 /**
  * Copies live bodies from the oldest segments to the head of the log, in parts. Each part is in log
@@ -115,13 +117,11 @@ final class Relocation {
       planned.add(one);
       return;
     }
-    for (int from = 0; from < one.runs().size(); from += ROWS_OF_BODY) {
-      int to = Math.min(one.runs().size(), from + ROWS_OF_BODY);
-      planned.add(new Planned(one.place(), one.runs().subList(from, to), List.of()));
+    for (List<RunKey> runs : Lists.partition(one.runs(), ROWS_OF_BODY)) {
+      planned.add(new Planned(one.place(), runs, List.of()));
     }
-    for (int from = 0; from < one.held().size(); from += ROWS_OF_BODY) {
-      int to = Math.min(one.held().size(), from + ROWS_OF_BODY);
-      planned.add(new Planned(one.place(), List.of(), one.held().subList(from, to)));
+    for (List<HeldKey> held : Lists.partition(one.held(), ROWS_OF_BODY)) {
+      planned.add(new Planned(one.place(), List.of(), held));
     }
   }
 
@@ -132,7 +132,7 @@ final class Relocation {
    * @param done called with the outcome and the size of the batch
    * @return false if this part had nothing to copy; {@code done} is not called then
    */
-  boolean next(long mostBytes, Ended done) {
+  boolean next(long mostBytes, ObjIntConsumer<ProposalOutcome> done) {
     if (planned.isEmpty()) {
       planNextPart();
     }
@@ -183,13 +183,12 @@ final class Relocation {
     return true;
   }
 
-  /** Called with the outcome of a batch. */
-  interface Ended {
-    void completed(ProposalOutcome outcome, int bytes);
-  }
-
   private void propose(
-      LogCommand command, List<ByteBuffer> records, int rows, int bytes, Ended done) {
+      LogCommand command,
+      List<ByteBuffer> records,
+      int rows,
+      int bytes,
+      ObjIntConsumer<ProposalOutcome> done) {
     proposer.accept(
         new Proposal(
             Optional.empty(),
@@ -200,7 +199,7 @@ final class Relocation {
                 counters.relocatedRows.add(rows);
                 counters.relocatedBytes.add(bytes);
               }
-              done.completed(outcome, bytes);
+              done.accept(outcome, bytes);
             }));
   }
 }

@@ -93,13 +93,11 @@ public final class AdminChanges {
     }
     long millis = group.getFilterKeepMillis();
     if (group.getKind() != ConsumerGroupKind.LEASE && !group.hasLite()) {
-      return Optional.of(
-          RpcError.invalid("filter_keep_millis is a setting of groups of kind LEASE"));
+      return RpcError.badArgument("filter_keep_millis is a setting of groups of kind LEASE");
     }
     if (millis < 0 || millis > Limits.MAX_FILTER_KEEP_MILLIS) {
-      return Optional.of(
-          RpcError.invalid(
-              "filter_keep_millis " + millis + ": expected 0 to " + Limits.MAX_FILTER_KEEP_MILLIS));
+      return RpcError.badArgument(
+          "filter_keep_millis " + millis + ": expected 0 to " + Limits.MAX_FILTER_KEEP_MILLIS);
     }
     return Optional.empty();
   }
@@ -177,19 +175,18 @@ public final class AdminChanges {
     }
     return allowed.build().equals(wanted)
         ? Optional.empty()
-        : Optional.of(
-            RpcError.invalid(
-                "expected kind OFFSET without settings, or kind LEASE with only fifo and 1 to "
-                    + Limits.MAX_ATTEMPTS
-                    + " attempts"));
+        : RpcError.badArgument(
+            "expected kind OFFSET without settings, or kind LEASE with only fifo and 1 to "
+                + Limits.MAX_ATTEMPTS
+                + " attempts");
   }
 
   /** A long list must not reach the log, from which every replica would decode it. */
   static Optional<RpcError> checkRetryDelays(int count) {
     return count <= Limits.MAX_RETRY_DELAYS
         ? Optional.empty()
-        : Optional.of(
-            RpcError.invalid(count + " retry delays: expected at most " + Limits.MAX_RETRY_DELAYS));
+        : RpcError.badArgument(
+            count + " retry delays: expected at most " + Limits.MAX_RETRY_DELAYS);
   }
 
   /** Returns the group as stored: its kind may have been set by its first consumer. */

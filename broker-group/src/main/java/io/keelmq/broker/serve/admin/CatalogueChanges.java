@@ -62,10 +62,9 @@ final class CatalogueChanges {
     String first = context.groups().first();
     return context.group().equals(first)
         ? Optional.empty()
-        : Optional.of(
-            RpcError.invalid(
-                "broker group %s does not decide this: call the first group, %s"
-                    .formatted(context.group(), first)));
+        : RpcError.badArgument(
+            "broker group %s does not decide this: call the first group, %s"
+                .formatted(context.group(), first));
   }
 
   /**

@@ -41,11 +41,10 @@ record ImportChanges(ServerContext context) {
   static Optional<RpcError> check(ImportRetriesRequest request) {
     return request.getRetriesCount() <= Limits.IMPORTED_RETRIES_AT_ONCE
         ? Optional.empty()
-        : Optional.of(
-            RpcError.invalid(
-                request.getRetriesCount()
-                    + " retries: expected at most "
-                    + Limits.IMPORTED_RETRIES_AT_ONCE));
+        : RpcError.badArgument(
+            request.getRetriesCount()
+                + " retries: expected at most "
+                + Limits.IMPORTED_RETRIES_AT_ONCE);
   }
 
   AtLeader<ImportOffsetsResponse> offsets(ImportOffsetsRequest request) {

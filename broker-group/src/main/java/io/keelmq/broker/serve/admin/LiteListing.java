@@ -32,16 +32,14 @@ final class LiteListing {
 
   static Optional<RpcError> check(ListLiteNamesRequest request) {
     if (request.getMax() < 0 || request.getMax() > MAX_NAMES) {
-      return Optional.of(
-          RpcError.invalid("max " + request.getMax() + ": expected 0 to " + MAX_NAMES));
+      return RpcError.badArgument("max " + request.getMax() + ": expected 0 to " + MAX_NAMES);
     }
     boolean hasGroup = !request.getConsumerGroup().isEmpty();
     if (request.getClientIdBytes().size() > (hasGroup ? Limits.MAX_CLIENT_ID : 0)) {
-      return Optional.of(
-          RpcError.invalid(
-              "client_id: expected at most "
-                  + Limits.MAX_CLIENT_ID
-                  + " bytes, and only with a consumer group"));
+      return RpcError.badArgument(
+          "client_id: expected at most "
+              + Limits.MAX_CLIENT_ID
+              + " bytes, and only with a consumer group");
     }
     List<String> bounds =
         Stream.of(request.getPrefix(), request.getAfter()).filter(text -> !text.isEmpty()).toList();

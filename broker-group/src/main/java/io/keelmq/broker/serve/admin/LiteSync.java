@@ -44,30 +44,25 @@ public record LiteSync(ServerContext context, SyncLiteNamesRequest request)
   public static Optional<RpcError> check(SyncLiteNamesRequest request) {
     if (request.getClientId().isEmpty()
         || request.getClientIdBytes().size() > Limits.MAX_CLIENT_ID) {
-      return Optional.of(
-          RpcError.invalid("client_id: expected 1 to " + Limits.MAX_CLIENT_ID + " bytes"));
+      return RpcError.badArgument("client_id: expected 1 to " + Limits.MAX_CLIENT_ID + " bytes");
     }
     if (request.getAction() == Action.ACTION_UNSPECIFIED
         || request.getAction() == Action.UNRECOGNIZED) {
-      return Optional.of(RpcError.invalid("action: expected ADD, REMOVE or REPLACE"));
+      return RpcError.badArgument("action: expected ADD, REMOVE or REPLACE");
     }
     LiteStart start = request.getStart();
     if (start.getKind() == LiteStart.Kind.UNRECOGNIZED
         || (start.getKind() != LiteStart.Kind.CONTINUE && request.getAction() != Action.ADD)) {
-      return Optional.of(RpcError.invalid("start: expected a known kind, and only with ADD"));
+      return RpcError.badArgument("start: expected a known kind, and only with ADD");
     }
     if (start.getValue() < 0) {
-      return Optional.of(
-          new RpcError(
-              Code.ILLEGAL_OFFSET, "start at " + start.getValue() + ": expected 0 or more"));
+      return RpcError.failedCheck(
+          Code.ILLEGAL_OFFSET, "start at " + start.getValue() + ": expected 0 or more");
     }
     if (request.getNamesCount() > Limits.MAX_LITE_CLIENT_QUOTA) {
-      return Optional.of(
-          new RpcError(
-              Code.TOO_MANY_LITE_SUBSCRIPTIONS,
-              request.getNamesCount()
-                  + " names: expected at most "
-                  + Limits.MAX_LITE_CLIENT_QUOTA));
+      return RpcError.failedCheck(
+          Code.TOO_MANY_LITE_SUBSCRIPTIONS,
+          request.getNamesCount() + " names: expected at most " + Limits.MAX_LITE_CLIENT_QUOTA);
     }
     return RequestChecks.consumerGroup(request.getConsumerGroup())
         .or(() -> RequestChecks.topic(request.getTopic()))

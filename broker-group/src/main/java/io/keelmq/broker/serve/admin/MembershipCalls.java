@@ -37,10 +37,9 @@ record MembershipCalls(Membership membership) {
 
   static Optional<RpcError> check(JoinReplicaRequest request) {
     return request.getNode().isEmpty() || request.getRaftAddress().isEmpty()
-        ? Optional.of(
-            RpcError.invalid("a replica that joins has to name its node and raft address"))
+        ? RpcError.badArgument("a replica that joins has to name its node and raft address")
         : request.getIncarnation() < 0
-            ? Optional.of(RpcError.invalid("incarnation " + request.getIncarnation()))
+            ? RpcError.badArgument("incarnation " + request.getIncarnation())
             : Optional.empty();
   }
 
@@ -69,17 +68,16 @@ record MembershipCalls(Membership membership) {
     try {
       return HostPort.parse(address).port() > 0
           ? Optional.empty()
-          : Optional.of(RpcError.invalid(what + " address " + address + " has no port"));
+          : RpcError.badArgument(what + " address " + address + " has no port");
     } catch (IllegalArgumentException e) {
-      return Optional.of(RpcError.invalid(what + " address: " + e.getMessage()));
+      return RpcError.badArgument(what + " address: " + e.getMessage());
     }
   }
 
   static Optional<RpcError> node(String node) {
     return node.matches("[a-zA-Z0-9_-]{1,63}")
         ? Optional.empty()
-        : Optional.of(
-            RpcError.invalid("node \"" + node + "\": expected 1 to 63 letters, digits, - and _"));
+        : RpcError.badArgument("node \"" + node + "\": expected 1 to 63 letters, digits, - and _");
   }
 
   AtLeader<AddReplicaResponse> add(AddReplicaRequest request) {

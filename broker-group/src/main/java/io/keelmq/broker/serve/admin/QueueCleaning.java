@@ -37,7 +37,7 @@ record QueueCleaning(ServerContext context) {
 
   static Optional<RpcError> check(FinishDeadLettersRequest request) {
     return request.getFromOffset() < 0 || request.getToOffset() < request.getFromOffset()
-        ? Optional.of(RpcError.invalid("expected offsets from 0, the lower one first"))
+        ? RpcError.badArgument("expected offsets from 0, the lower one first")
         : RequestChecks.consumerGroup(request.getConsumerGroup());
   }
 

@@ -324,12 +324,8 @@ public final class GrpcServers {
       server.start();
     } catch (IOException e) {
       throw new IOException(
-          "client.listen="
-              + listen
-              + outer.orThese()
-              + " cannot be opened: "
-              + Throwables.getRootCause(e).getMessage()
-              + "; is it in use?",
+          "client.listen=%s%s cannot be opened: %s; is it in use?"
+              .formatted(listen, outer.orThese(), Throwables.getRootCause(e).getMessage()),
           e);
     }
     int clientPort = outer.innerPortOf(server);

@@ -8,7 +8,6 @@ import io.keelmq.broker.serve.cluster.CallsElsewhere;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.cluster.ReachableBrokerGroups;
 import io.keelmq.broker.serve.rpc.ApiStats;
-import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.LeadershipWatch;
 import io.keelmq.broker.serve.rpc.PortContext;
@@ -124,11 +123,7 @@ public final class PortServices {
     return dispatch.definitions();
   }
 
-  public BrokerGroups brokerGroups() {
-    return groups;
-  }
-
-  ReachableBrokerGroups groups() {
+  public ReachableBrokerGroups groups() {
     return groups;
   }
 

@@ -202,8 +202,7 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
                 () ->
                     holder.isPresent()
                         ? Optional.empty()
-                        : Optional.of(
-                            RpcError.invalid("held_id " + heldId + ": there is no such group"))),
+                        : RpcError.badArgument("held_id " + heldId + ": there is no such group")),
         () -> change.accept(holder.orElseThrow(), message.orElseThrow()));
   }
 

@@ -73,8 +73,7 @@ public final class BrokerGroupList {
   public static Optional<RpcError> checkName(String name) {
     return Names.isBrokerGroup(name)
         ? Optional.empty()
-        : Optional.of(
-            RpcError.invalid("the name of a broker group has 1 to 63 letters, digits, - and _"));
+        : RpcError.badArgument("the name of a broker group has 1 to 63 letters, digits, - and _");
   }
 
   /**

@@ -98,14 +98,13 @@ public record ConsumerRemovals(ServerContext first) {
       return Optional.empty();
     }
     int named = Math.min(members.size(), MAX_NAMED_MEMBERS);
-    return Optional.of(
-        new RpcError(
-            Code.PRECONDITION_FAILED,
-            "consumer group %s has members: %s%s. Stop them first, or force it"
-                .formatted(
-                    consumerGroup,
-                    String.join(", ", members.subList(0, named)),
-                    named < members.size() ? " and " + (members.size() - named) + " more" : "")));
+    return RpcError.failedCheck(
+        Code.PRECONDITION_FAILED,
+        "consumer group %s has members: %s%s. Stop them first, or force it"
+            .formatted(
+                consumerGroup,
+                String.join(", ", members.subList(0, named)),
+                named < members.size() ? " and " + (members.size() - named) + " more" : ""));
   }
 
   /**
@@ -129,15 +128,14 @@ public record ConsumerRemovals(ServerContext first) {
     StateView state = first.replica().state();
     if (state.topic(request.getTopic()).isEmpty()
         && first.groups().topic(request.getTopic()).isEmpty()) {
-      return Optional.of(
-          new RpcError(Code.TOPIC_NOT_FOUND, "topic " + request.getTopic() + " does not exist"));
+      return RpcError.failedCheck(
+          Code.TOPIC_NOT_FOUND, "topic " + request.getTopic() + " does not exist");
     }
     return state.consumerGroup(request.getConsumerGroup()).isPresent()
         ? baseline(first, request).refusal()
-        : Optional.of(
-            new RpcError(
-                Code.CONSUMER_GROUP_NOT_FOUND,
-                "consumer group " + request.getConsumerGroup() + " does not exist"));
+        : RpcError.failedCheck(
+            Code.CONSUMER_GROUP_NOT_FOUND,
+            "consumer group " + request.getConsumerGroup() + " does not exist");
   }
 
   private void drop(UnsubscribeRequest request, Consumer<Answer<UnsubscribeResponse>> done) {

@@ -314,7 +314,7 @@ final class SharedSubscriptions {
     return outcome instanceof ProposalOutcome.Applied applied
             && applied.reply() instanceof Reply.Rejected rejected
             && rejected.reason() == Rejection.CONSUMER_GROUP_NOT_FOUND
-        ? Optional.of(new RpcError(Code.CONSUMER_GROUP_NOT_FOUND, rejected.message()))
+        ? RpcError.failedCheck(Code.CONSUMER_GROUP_NOT_FOUND, rejected.message())
         : Proposals.unlessApplied(outcome);
   }
 

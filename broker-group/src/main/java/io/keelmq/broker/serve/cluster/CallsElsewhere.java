@@ -73,10 +73,9 @@ public final class CallsElsewhere {
 
   private Optional<RpcError> refusal() {
     return open.size() > MAX_CALLS
-        ? Optional.of(
-            new RpcError(
-                Code.TOO_MANY_REQUESTS,
-                MAX_CALLS + " calls pass through this broker: connect to a replica of the group"))
+        ? RpcError.failedCheck(
+            Code.TOO_MANY_REQUESTS,
+            MAX_CALLS + " calls pass through this broker: connect to a replica of the group")
         : Optional.empty();
   }
 
@@ -99,11 +98,10 @@ public final class CallsElsewhere {
               .collect(Collectors.joining(", "));
       return new Way(
           List.of(),
-          Optional.of(
-              new RpcError(
-                  Code.PRECONDITION_FAILED,
-                  "there is no broker group \"%s\"; known: %s"
-                      .formatted(group, known.isEmpty() ? "none" : known))));
+          RpcError.failedCheck(
+              Code.PRECONDITION_FAILED,
+              "there is no broker group \"%s\"; known: %s"
+                  .formatted(group, known.isEmpty() ? "none" : known)));
     }
     return new Way(found.map(this::addresses).orElse(List.of()), Optional.empty());
   }

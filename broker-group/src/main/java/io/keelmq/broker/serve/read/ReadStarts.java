@@ -111,13 +111,9 @@ public final class ReadStarts {
     if (from.hasOffset() && wanted > bounds.endOffset()) {
       throw new InvalidRequest(
           Code.OFFSET_OUT_OF_RANGE,
-          "queue "
-              + queue
-              + " ends at offset "
-              + bounds.endOffset()
-              + ", the requested offset is "
-              + wanted
-              + ": read from latest to wait for more");
+          ("queue %s ends at offset %s, the requested offset is %s: read from latest to wait"
+                  + " for more")
+              .formatted(queue, bounds.endOffset(), wanted));
     }
     return new Start(queue, wanted, Math.max(wanted, bounds.firstOffset()), bounds);
   }

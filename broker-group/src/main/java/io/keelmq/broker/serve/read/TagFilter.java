@@ -84,7 +84,7 @@ public final class TagFilter implements MessageFilter {
   }
 
   private static Optional<RpcError> illegal(String what) {
-    return Optional.of(new RpcError(Code.ILLEGAL_FILTER_EXPRESSION, "the filter " + what));
+    return RpcError.failedCheck(Code.ILLEGAL_FILTER_EXPRESSION, "the filter " + what);
   }
 
   /** Creates a filter from an expression that was checked. */

@@ -144,22 +144,19 @@ record HeldHandler(ServiceContext served, ServedBrokerGroups groups, AdminChange
 
   private Optional<Status> checkEnd(EndTransactionRequest request) {
     if (request.getTransactionId().isBlank()) {
-      return Optional.of(
-          Statuses.of(
-              Code.INVALID_TRANSACTION_ID,
-              "transaction_id is empty: expected the one that the send returned"));
+      return Statuses.failedCheck(
+          Code.INVALID_TRANSACTION_ID,
+          "transaction_id is empty: expected the one that the send returned");
     }
     if (request.getResolution() == TransactionResolution.UNRECOGNIZED) {
-      return Optional.of(
-          Statuses.of(
-              Code.BAD_REQUEST,
-              "resolution " + request.getResolutionValue() + ": expected COMMIT or ROLLBACK"));
+      return Statuses.failedCheck(
+          Code.BAD_REQUEST,
+          "resolution " + request.getResolutionValue() + ": expected COMMIT or ROLLBACK");
     }
     return HeldHandle.ofTransactionId(request.getTransactionId()).flatMap(this::holder).isPresent()
         ? Optional.empty()
-        : Optional.of(
-            Statuses.of(
-                Code.INTERNAL_SERVER_ERROR,
-                "transaction_id does not come from the send of a half message"));
+        : Statuses.failedCheck(
+            Code.INTERNAL_SERVER_ERROR,
+            "transaction_id does not come from the send of a half message");
   }
 }

@@ -105,7 +105,7 @@ public final class NamespaceFallbacks {
     return switch (failure.getCode()) {
       case TOPIC_NOT_FOUND, PRECONDITION_FAILED -> {
         askedNanos.invalidate(request);
-        yield Optional.of(new RpcError(failure.getCode(), failure.getMessage()));
+        yield RpcError.failedCheck(failure.getCode(), failure.getMessage());
       }
       case TOPIC_EXISTS -> {
         askedNanos.invalidate(request);

@@ -151,11 +151,8 @@ record PollRequest(
       throw new InvalidRequest(
           Statuses.of(
               version.matches(BEFORE_POLLING_TIME) ? Code.BAD_REQUEST : Code.ILLEGAL_POLLING_TIME,
-              "the deadline of the call is in "
-                  + left
-                  + " ms: expected "
-                  + MIN_WAIT_MILLIS
-                  + " or more"));
+              "the deadline of the call is in %s ms: expected %s or more"
+                  .formatted(left, MIN_WAIT_MILLIS)));
     }
     // The first SDKs name no wait. Their deadline is the wait plus the time limit of a request, so
     // they need a part of it as reserve: otherwise a short stall turns an empty poll into an error.

@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.consume.PollOptions;
 import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
+import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -154,17 +155,16 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
   private Optional<Status> checkBinding(
       Settings announced, List<StateRecords.ConsumerGroup> groups, Caller caller) {
     Subscription subscription = announced.getSubscription();
-    String group = ResourceChecks.shown(subscription.getGroup().getName());
+    String group = RequestChecks.shown(subscription.getGroup().getName());
     Optional<LiteBinding> binding =
         groups.stream().findFirst().flatMap(its -> its.settings().lite());
     if (binding.isEmpty()) {
       return isLite(announced)
-          ? Optional.of(
-              Statuses.of(
-                  Code.ILLEGAL_CONSUMER_GROUP,
-                  "a lite consumer needs a group that is bound to its topic: run keelmq group create "
-                      + group
-                      + " --lite-parent TOPIC"))
+          ? Statuses.failedCheck(
+              Code.ILLEGAL_CONSUMER_GROUP,
+              "a lite consumer needs a group that is bound to its topic: run keelmq group create "
+                  + group
+                  + " --lite-parent TOPIC")
           : Optional.empty();
     }
     String parent = binding.get().topic();
@@ -177,9 +177,8 @@ record SettingsAnswers(ServerContext context, TopicLookup topics, ConsumerGroupC
           .map(other -> Statuses.of(Code.ILLEGAL_TOPIC, bound + ", not of " + other));
     }
     return read.contains(parent) && !binding.get().wildcard()
-        ? Optional.of(
-            Statuses.of(
-                Code.ILLEGAL_CONSUMER_GROUP, bound + ": use a lite consumer, or another group"))
+        ? Statuses.failedCheck(
+            Code.ILLEGAL_CONSUMER_GROUP, bound + ": use a lite consumer, or another group")
         : Optional.empty();
   }
 

@@ -7,10 +7,10 @@ import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.publish.TransactionChecks;
 import io.keelmq.broker.serve.rocketmq.wire.CallerChecks;
 import io.keelmq.broker.serve.rocketmq.wire.HeldHandle;
-import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.StoredMessages;
 import io.keelmq.broker.serve.rpc.HeldName;
+import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.StoredRecord;
 import io.keelmq.edge.connections.ClientConnection;
@@ -302,18 +302,15 @@ public final class TelemetrySession
             && settings.getClientType() != ClientType.UNRECOGNIZED;
     boolean fits = publishes ? !settings.hasSubscription() : !settings.hasPublishing();
     if (!known || !fits) {
-      return Optional.of(
-          Statuses.of(
-              Code.UNRECOGNIZED_CLIENT_TYPE,
-              "client_type "
-                  + settings.getClientType()
-                  + " with "
-                  + settings.getPubSubCase()
-                  + ": expected a producer with publishing, or a consumer with subscription"));
+      return Statuses.failedCheck(
+          Code.UNRECOGNIZED_CLIENT_TYPE,
+          ("client_type %s with %s: expected a producer with publishing, or a consumer"
+                  + " with subscription")
+              .formatted(settings.getClientType(), settings.getPubSubCase()));
     }
     int topics = settings.getPublishing().getTopicsCount();
     return topics > MAX_TOPICS
-        ? Optional.of(Statuses.of(Code.BAD_REQUEST, topics + " topics, at most " + MAX_TOPICS))
+        ? Statuses.failedCheck(Code.BAD_REQUEST, topics + " topics, at most " + MAX_TOPICS)
         : checkFilters(settings.getSubscription());
   }
 
@@ -322,13 +319,12 @@ public final class TelemetrySession
       try {
         PollRequest.filter(entry.getExpression());
       } catch (PollRequest.InvalidRequest invalid) {
-        return Optional.of(
-            Statuses.of(
-                invalid.status().getCode(),
-                "topic "
-                    + ResourceChecks.shown(entry.getTopic().getName())
-                    + ": "
-                    + invalid.status().getMessage()));
+        return Statuses.failedCheck(
+            invalid.status().getCode(),
+            "topic "
+                + RequestChecks.shown(entry.getTopic().getName())
+                + ": "
+                + invalid.status().getMessage());
       }
     }
     return Optional.empty();

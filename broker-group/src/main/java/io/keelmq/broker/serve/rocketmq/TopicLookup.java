@@ -2,8 +2,8 @@ package io.keelmq.broker.serve.rocketmq;
 
 import io.grpc.Context;
 import io.keelmq.broker.ReadPoint;
-import io.keelmq.broker.serve.rocketmq.wire.ResourceChecks;
 import io.keelmq.broker.serve.rocketmq.wire.Statuses;
+import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
@@ -225,8 +225,8 @@ final class TopicLookup {
     return Statuses.of(
         Code.TOPIC_NOT_FOUND,
         "topic "
-            + ResourceChecks.shown(topic.getName())
-            + (namespace.isEmpty() ? "" : " of namespace " + ResourceChecks.shown(namespace))
+            + RequestChecks.shown(topic.getName())
+            + (namespace.isEmpty() ? "" : " of namespace " + RequestChecks.shown(namespace))
             + " does not exist: create it first");
   }
 }

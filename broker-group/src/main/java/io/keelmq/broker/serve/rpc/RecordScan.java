@@ -89,7 +89,7 @@ public final class RecordScan {
 
   private static Optional<RpcError> refusal(String where, RuntimeException cause) {
     Code code = cause instanceof Wrong wrong ? wrong.code : Code.MESSAGE_CORRUPTED;
-    return Optional.of(new RpcError(code, where + cause.getMessage()));
+    return RpcError.failedCheck(code, where + cause.getMessage());
   }
 
   private void records(int count) {
@@ -97,11 +97,8 @@ public final class RecordScan {
       if (messages == count) {
         throw new Wrong(
             Code.MESSAGE_CORRUPTED,
-            "expected "
-                + count
-                + " messages, found "
-                + (end - records.to())
-                + " more bytes after them");
+            "expected %s messages, found %s more bytes after them"
+                .formatted(count, end - records.to()));
       }
       records.nextRecord();
       message(records.from(), records.to());
@@ -134,11 +131,8 @@ public final class RecordScan {
     if (propertiesBytes > MAX_PROPERTIES_BYTES) {
       throw new Wrong(
           Code.MESSAGE_PROPERTIES_TOO_LARGE,
-          "tag, keys and properties take "
-              + propertiesBytes
-              + " bytes, at most "
-              + MAX_PROPERTIES_BYTES
-              + " are allowed");
+          "tag, keys and properties take %s bytes, at most %s are allowed"
+              .formatted(propertiesBytes, MAX_PROPERTIES_BYTES));
     }
   }
 
@@ -169,11 +163,8 @@ public final class RecordScan {
     if (length > MAX_LITE_NAME_BYTES) {
       throw new Wrong(
           Code.ILLEGAL_MESSAGE_GROUP,
-          "message_group has "
-              + length
-              + " bytes, at most "
-              + MAX_LITE_NAME_BYTES
-              + " are allowed");
+          "message_group has %s bytes, at most %s are allowed"
+              .formatted(length, MAX_LITE_NAME_BYTES));
     }
     boolean ascii = text(fields, "message_group");
     if (length > 0) {
@@ -199,11 +190,8 @@ public final class RecordScan {
     if (metadataBytes > MAX_ORIGIN_BYTES) {
       throw new Wrong(
           Code.MESSAGE_PROPERTIES_TOO_LARGE,
-          "born_host and trace_context take "
-              + metadataBytes
-              + " bytes, at most "
-              + MAX_ORIGIN_BYTES
-              + " are allowed");
+          "born_host and trace_context take %s bytes, at most %s are allowed"
+              .formatted(metadataBytes, MAX_ORIGIN_BYTES));
     }
     text(fields, name);
   }
@@ -231,10 +219,8 @@ public final class RecordScan {
     if (length > MAX_BODY_BYTES) {
       throw new Wrong(
           Code.MESSAGE_BODY_TOO_LARGE,
-          "the body has "
-              + Sizes.beyond(length, MAX_BODY_BYTES)
-              + ": at most "
-              + Sizes.text(MAX_BODY_BYTES));
+          "the body has %s: at most %s"
+              .formatted(Sizes.beyond(length, MAX_BODY_BYTES), Sizes.text(MAX_BODY_BYTES)));
     }
   }
 

@@ -1,5 +1,8 @@
 package io.keelmq.broker.serve.rpc;
 
+import static io.keelmq.broker.serve.rpc.RpcError.badArgument;
+import static io.keelmq.broker.serve.rpc.RpcError.failedCheck;
+
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.common.Durations;
@@ -44,17 +47,14 @@ public final class RequestChecks {
 
   public static Optional<RpcError> open(OpenProducer open) {
     if (!Names.isPrintable(open.getProducerId(), Limits.MAX_PRODUCER_ID)) {
-      return refuse(
-          Code.INVALID_ARGUMENT,
+      return badArgument(
           "producer_id: expected 1 to " + Limits.MAX_PRODUCER_ID + " printable ASCII characters");
     }
     if (open.getEpoch() < 0) {
-      return refuse(
-          Code.INVALID_ARGUMENT, "epoch " + open.getEpoch() + " is negative: expected 0 or more");
+      return badArgument("epoch " + open.getEpoch() + " is negative: expected 0 or more");
     }
     if (open.getCheckTopicsCount() > MAX_CHECK_TOPICS) {
-      return refuse(
-          Code.INVALID_ARGUMENT,
+      return badArgument(
           open.getCheckTopicsCount() + " check topics: expected at most " + MAX_CHECK_TOPICS);
     }
     for (String topic : open.getCheckTopicsList()) {
@@ -68,14 +68,11 @@ public final class RequestChecks {
 
   public static Optional<RpcError> batch(Batch batch) {
     if (batch.getSequence() < 1) {
-      return refuse(
-          Code.INVALID_ARGUMENT,
-          "sequence " + batch.getSequence() + ": a producer's first batch is 1");
+      return badArgument("sequence " + batch.getSequence() + ": a producer's first batch is 1");
     }
     int runs = batch.getRunsCount();
     if (runs < 1 || runs > Limits.MAX_RUNS) {
-      return refuse(
-          Code.INVALID_ARGUMENT, "expected 1 to " + Limits.MAX_RUNS + " runs, found " + runs);
+      return badArgument("expected 1 to " + Limits.MAX_RUNS + " runs, found " + runs);
     }
     long messages = 0;
     long bytes = 0;
@@ -84,13 +81,10 @@ public final class RequestChecks {
       bytes += batch.getRuns(i).getRecords().size();
     }
     if (messages > Limits.MAX_MESSAGES) {
-      return refuse(
-          Code.INVALID_ARGUMENT,
-          "the batch has " + messages + " messages, at most " + Limits.MAX_MESSAGES);
+      return badArgument("the batch has " + messages + " messages, at most " + Limits.MAX_MESSAGES);
     }
     if (bytes > MAX_BATCH_RECORD_BYTES) {
-      return refuse(
-          Code.INVALID_ARGUMENT,
+      return badArgument(
           "the batch has "
               + Sizes.beyond(bytes, MAX_BATCH_RECORD_BYTES)
               + " of records: at most "
@@ -112,11 +106,10 @@ public final class RequestChecks {
       return refusal;
     }
     if (run.getQueue() < 0) {
-      return refuse(Code.QUEUE_NOT_FOUND, "queue " + run.getQueue() + ": queues start at 0");
+      return failedCheck(Code.QUEUE_NOT_FOUND, "queue " + run.getQueue() + ": queues start at 0");
     }
     if (run.getCount() < 1) {
-      return refuse(
-          Code.INVALID_ARGUMENT, "count " + run.getCount() + ": a run has one message or more");
+      return badArgument("count " + run.getCount() + ": a run has one message or more");
     }
     refusal = placing(run.getDeliverAtMillis(), run.getHalf(), run.getFirstCheckMillis());
     if (refusal.isPresent()) {
@@ -131,20 +124,17 @@ public final class RequestChecks {
   public static Optional<RpcError> send(SendRequest request, byte[] message) {
     int clientIdBytes = request.getClientId().getBytes(StandardCharsets.UTF_8).length;
     if (clientIdBytes < 1 || clientIdBytes > Limits.MAX_CLIENT_ID) {
-      return refuse(
-          Code.INVALID_ARGUMENT,
-          "client_id has "
-              + clientIdBytes
-              + " bytes: expected 1 to "
-              + Limits.MAX_CLIENT_ID
-              + ", the same for all retries");
+      return badArgument(
+          "client_id has %s bytes: expected 1 to %s, the same for all retries"
+              .formatted(clientIdBytes, Limits.MAX_CLIENT_ID));
     }
     Optional<RpcError> refusal = topic(request.getTopic());
     if (refusal.isPresent()) {
       return refusal;
     }
     if (request.hasQueue() && request.getQueue() < 0) {
-      return refuse(Code.QUEUE_NOT_FOUND, "queue " + request.getQueue() + ": queues start at 0");
+      return failedCheck(
+          Code.QUEUE_NOT_FOUND, "queue " + request.getQueue() + ": queues start at 0");
     }
     return placing(request.getDeliverAtMillis(), request.getHalf(), request.getFirstCheckMillis())
         .or(() -> RecordScan.checkMessage(message));
@@ -162,7 +152,7 @@ public final class RequestChecks {
     }
     return bytes <= MAX_BATCH_RECORD_BYTES
         ? FINE
-        : refuse(
+        : failedCheck(
             Code.MESSAGE_BODY_TOO_LARGE,
             "the batch has "
                 + Sizes.beyond(bytes, MAX_BATCH_RECORD_BYTES)
@@ -177,26 +167,21 @@ public final class RequestChecks {
   private static Optional<RpcError> placing(
       long deliverAtMillis, boolean half, long firstCheckMillis) {
     if (deliverAtMillis < 0) {
-      return refuse(
+      return failedCheck(
           Code.ILLEGAL_DELIVERY_TIME,
           "deliver_at_millis " + deliverAtMillis + ": expected milliseconds since 1970");
     }
     if (deliverAtMillis != 0 && half) {
-      return refuse(
-          Code.INVALID_ARGUMENT, "a message is delayed or half, not both: send it as one of them");
+      return badArgument("a message is delayed or half, not both: send it as one of them");
     }
     if (firstCheckMillis != 0 && !half) {
-      return refuse(
-          Code.INVALID_ARGUMENT, "first_check_millis is set, but this is not a half message");
+      return badArgument("first_check_millis is set, but this is not a half message");
     }
     return firstCheckMillis >= 0 && firstCheckMillis <= Limits.MAX_FIRST_CHECK_MILLIS
         ? FINE
-        : refuse(
-            Code.INVALID_ARGUMENT,
-            "first_check_millis "
-                + firstCheckMillis
-                + ": expected 0 (the default) to "
-                + Limits.MAX_FIRST_CHECK_MILLIS);
+        : badArgument(
+            "first_check_millis %s: expected 0 (the default) to %s"
+                .formatted(firstCheckMillis, Limits.MAX_FIRST_CHECK_MILLIS));
   }
 
   public static Optional<RpcError> held(String topic, String heldId) {
@@ -206,15 +191,13 @@ public final class RequestChecks {
     }
     return HeldName.parse(heldId).isPresent()
         ? FINE
-        : refuse(
-            Code.INVALID_ARGUMENT,
+        : badArgument(
             "held_id \"" + shown(heldId) + "\": expected one that a receipt gave, as 123-45");
   }
 
   public static Optional<RpcError> listHeld(ListHeldRequest request) {
     if (request.getMax() < 0 || request.getMax() > MAX_HELD_LISTED) {
-      return refuse(
-          Code.INVALID_ARGUMENT, "max " + request.getMax() + ": expected 0 to " + MAX_HELD_LISTED);
+      return badArgument("max " + request.getMax() + ": expected 0 to " + MAX_HELD_LISTED);
     }
     return request.getAfterHeldId().isEmpty()
         ? topic(request.getTopic())
@@ -227,14 +210,13 @@ public final class RequestChecks {
       return refusal;
     }
     if (request.getQueuesCount() > Limits.MAX_QUEUES) {
-      return refuse(
-          Code.INVALID_ARGUMENT,
+      return badArgument(
           request.getQueuesCount() + " queues, a topic has at most " + Limits.MAX_QUEUES);
     }
     var seen = new HashSet<Integer>();
     for (var queue : request.getQueuesList()) {
       if (!seen.add(queue.getQueue())) {
-        return refuse(Code.INVALID_ARGUMENT, "queue " + queue.getQueue() + " is named twice");
+        return badArgument("queue " + queue.getQueue() + " is named twice");
       }
       refusal = from(queue.getFrom());
       if (refusal.isPresent()) {
@@ -246,13 +228,11 @@ public final class RequestChecks {
 
   static Optional<RpcError> from(ReadFrom from) {
     if (from.hasOffset() && from.getOffset() < 0) {
-      return refuse(
+      return failedCheck(
           Code.ILLEGAL_OFFSET, "offset " + from.getOffset() + " is negative: offsets start at 0");
     }
     if (from.hasTimeMillis() && from.getTimeMillis() < 0) {
-      return refuse(
-          Code.INVALID_ARGUMENT,
-          "time " + from.getTimeMillis() + ": expected milliseconds since 1970");
+      return badArgument("time " + from.getTimeMillis() + ": expected milliseconds since 1970");
     }
     return FINE;
   }
@@ -260,7 +240,7 @@ public final class RequestChecks {
   public static Optional<RpcError> topic(String name) {
     return Names.isTopic(name)
         ? FINE
-        : refuse(
+        : failedCheck(
             Code.ILLEGAL_TOPIC,
             "\"" + shown(name) + "\" is not a topic name: expected " + ResourceNames.TOPIC_RULE);
   }
@@ -268,12 +248,10 @@ public final class RequestChecks {
   public static Optional<RpcError> consumerGroup(String name) {
     return Names.isConsumerGroup(name)
         ? FINE
-        : refuse(
+        : failedCheck(
             Code.ILLEGAL_CONSUMER_GROUP,
-            "\""
-                + shown(name)
-                + "\" is not a consumer group name: expected "
-                + ResourceNames.CONSUMER_GROUP_RULE);
+            "\"%s\" is not a consumer group name: expected %s"
+                .formatted(shown(name), ResourceNames.CONSUMER_GROUP_RULE));
   }
 
   public static Optional<RpcError> newTopic(Topic topic) {
@@ -282,11 +260,10 @@ public final class RequestChecks {
       return refusal;
     }
     if (topic.getType() == TopicType.UNRECOGNIZED) {
-      return refuse(
-          Code.INVALID_ARGUMENT, "topic type " + topic.getTypeValue() + " is not known here");
+      return badArgument("topic type " + topic.getTypeValue() + " is not known here");
     }
     if (topic.getLiteExpiryMillis() != 0 && topic.getType() != TopicType.LITE) {
-      return refuse(Code.INVALID_ARGUMENT, "only topics of type LITE have names that expire");
+      return badArgument("only topics of type LITE have names that expire");
     }
     // 0 stands for the default.
     if (topic.getQueues() != 0) {
@@ -300,27 +277,26 @@ public final class RequestChecks {
 
   public static Optional<RpcError> changedType(TopicType wanted) {
     return wanted == TopicType.UNRECOGNIZED || wanted == TopicType.TOPIC_TYPE_UNSPECIFIED
-        ? refuse(Code.INVALID_ARGUMENT, "type: expected MIXED, or the topic's present type")
+        ? badArgument("type: expected MIXED, or the topic's present type")
         : FINE;
   }
 
   public static Optional<RpcError> deduplication(Deduplication wanted) {
     return wanted == Deduplication.UNRECOGNIZED
-        ? Optional.of(RpcError.invalid("deduplication: expected the default, on or off"))
+        ? badArgument("deduplication: expected the default, on or off")
         : Optional.empty();
   }
 
   public static Optional<RpcError> queues(int queues) {
     return queues >= 1 && queues <= Limits.MAX_QUEUES
         ? FINE
-        : refuse(Code.INVALID_ARGUMENT, queues + " queues: expected 1 to " + Limits.MAX_QUEUES);
+        : badArgument(queues + " queues: expected 1 to " + Limits.MAX_QUEUES);
   }
 
   public static Optional<RpcError> retention(long retentionMillis) {
     return retentionMillis >= 0 && retentionMillis <= Limits.MAX_RETENTION_MILLIS
         ? FINE
-        : refuse(
-            Code.INVALID_ARGUMENT,
+        : badArgument(
             "retention of "
                 + Durations.exact(Duration.ofMillis(retentionMillis))
                 + ": expected 0 (for ever) to "
@@ -330,47 +306,39 @@ public final class RequestChecks {
   public static Optional<RpcError> retentionBytes(long retentionBytes) {
     return retentionBytes >= 0 && retentionBytes <= Limits.MAX_RETENTION_BYTES
         ? FINE
-        : refuse(
-            Code.INVALID_ARGUMENT,
-            "retention of "
-                + Sizes.exact(retentionBytes)
-                + " a queue: expected 0 (any number) to "
-                + Sizes.text(Limits.MAX_RETENTION_BYTES));
+        : badArgument(
+            "retention of %s a queue: expected 0 (any number) to %s"
+                .formatted(Sizes.exact(retentionBytes), Sizes.text(Limits.MAX_RETENTION_BYTES)));
   }
 
   public static Optional<RpcError> kind(ConsumerGroupKind kind) {
     return kind != ConsumerGroupKind.UNRECOGNIZED
         ? FINE
-        : refuse(Code.INVALID_ARGUMENT, "the kind of the consumer group is not known here");
+        : badArgument("the kind of the consumer group is not known here");
   }
 
   public static Optional<RpcError> offsets(List<QueueOffset> offsets) {
     if (offsets.isEmpty() || offsets.size() > Limits.MAX_QUEUES) {
-      return refuse(
-          Code.INVALID_ARGUMENT,
+      return badArgument(
           "expected offsets of 1 to " + Limits.MAX_QUEUES + " queues, found " + offsets.size());
     }
     var seen = new HashSet<Integer>();
     for (QueueOffset offset : offsets) {
       if (offset.getOffset() < 0) {
-        return refuse(
+        return failedCheck(
             Code.ILLEGAL_OFFSET,
             "offset " + offset.getOffset() + " is negative: offsets start at 0");
       }
       if (!seen.add(offset.getQueue())) {
-        return refuse(Code.INVALID_ARGUMENT, "queue " + offset.getQueue() + " is named twice");
+        return badArgument("queue " + offset.getQueue() + " is named twice");
       }
     }
     return FINE;
   }
 
   /** Shortens input for an error message and replaces its control characters. */
-  private static String shown(String text) {
+  public static String shown(String text) {
     String part = text.length() > 140 ? text.substring(0, 140) + "..." : text;
     return part.replaceAll("\\p{Cntrl}", "?");
-  }
-
-  private static Optional<RpcError> refuse(Code code, String message) {
-    return Optional.of(new RpcError(code, message));
   }
 }

@@ -5,6 +5,7 @@ import io.keelmq.broker.Leadership;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
+import java.util.Optional;
 
 /**
  * Why a call failed. Immutable.
@@ -19,6 +20,16 @@ public record RpcError(Code code, String message, ErrorDetail.Reason reason) {
 
   public static RpcError invalid(String message) {
     return new RpcError(Code.INVALID_ARGUMENT, message);
+  }
+
+  /** The result of a check that has failed. */
+  public static Optional<RpcError> failedCheck(Code code, String message) {
+    return Optional.of(new RpcError(code, message));
+  }
+
+  /** The result of a check that has found an argument invalid. */
+  public static Optional<RpcError> badArgument(String message) {
+    return Optional.of(invalid(message));
   }
 
   public static RpcError noLeader(String message) {

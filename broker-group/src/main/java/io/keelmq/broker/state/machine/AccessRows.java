@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.machine;
 
+import static io.keelmq.broker.state.model.Outcome.failedCheck;
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
@@ -52,16 +55,11 @@ record AccessRows(Tables tables, Counters counters, Catalogue catalogue) {
 
   private Optional<Outcome> check(PutAccess command) {
     if (!Names.isPrintable(command.getName(), Limits.MAX_ACCESS_NAME)) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.INVALID,
-              "name: expected 1 to " + Limits.MAX_ACCESS_NAME + " printable characters"));
+      return invalid("name: expected 1 to " + Limits.MAX_ACCESS_NAME + " printable characters");
     }
     return command.getReadVersion() == version(tables)
         ? Optional.empty()
-        : Optional.of(
-            Outcome.rejected(
-                Rejection.ACCESS_CHANGED, "users or quotas are being changed: try again"));
+        : failedCheck(Rejection.ACCESS_CHANGED, "users or quotas are being changed: try again");
   }
 
   static long version(TableReads tables) {

@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.machine;
 
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
@@ -412,18 +414,13 @@ public final class Members {
 
   private static Optional<Outcome> flaw(String node, String raftAddress, String clientAddress) {
     if (!Names.isPrintable(node, Limits.MAX_NODE_NAME)) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.INVALID,
-              "node \"%s\": expected 1 to %d printable characters"
-                  .formatted(node, Limits.MAX_NODE_NAME)));
+      return invalid(
+          "node \"%s\": expected 1 to %d printable characters"
+              .formatted(node, Limits.MAX_NODE_NAME));
     }
     for (String address : List.of(raftAddress, clientAddress)) {
       if (!Names.isPrintable(address, 255) || address.indexOf(':') < 1) {
-        return Optional.of(
-            Outcome.rejected(
-                Rejection.INVALID,
-                "address \"%s\" of %s: expected host:port".formatted(address, node)));
+        return invalid("address \"%s\" of %s: expected host:port".formatted(address, node));
       }
     }
     return Optional.empty();

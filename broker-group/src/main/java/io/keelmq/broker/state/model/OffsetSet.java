@@ -244,13 +244,8 @@ public final class OffsetSet {
           || size > maxSize
           || gap > Long.MAX_VALUE - count - end) {
         throw new IllegalArgumentException(
-            "gap "
-                + gap
-                + " and count "
-                + count
-                + ": expected ascending ranges of "
-                + maxSize
-                + " offsets at most");
+            "gap %s and count %s: expected ascending ranges of %s offsets at most"
+                .formatted(gap, count, maxSize));
       }
       set.add(end + gap, end + gap + count);
       end += gap + count;

@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.model;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The result of {@code BrokerState#apply}: the reply to the caller, and notifications for others.
@@ -17,5 +18,15 @@ public record Outcome(Reply reply, List<Effect> effects) {
 
   public static Outcome rejected(Rejection reason, String message) {
     return new Outcome(new Reply.Rejected(reason, message), List.of());
+  }
+
+  /** The result of a check that has failed. */
+  public static Optional<Outcome> failedCheck(Rejection reason, String message) {
+    return Optional.of(rejected(reason, message));
+  }
+
+  /** The result of a check that has found the command invalid. */
+  public static Optional<Outcome> invalid(String message) {
+    return failedCheck(Rejection.INVALID, message);
   }
 }

@@ -68,36 +68,10 @@ public final class StateRecords {
           false);
     }
 
-    public StoredRun(
-        long firstOffset,
-        int count,
-        long logIndex,
-        int position,
-        int bytes,
-        long timeMillis,
-        int skip,
-        Optional<Source> source) {
-      this(
-          firstOffset,
-          count,
-          logIndex,
-          position,
-          bytes,
-          bytes,
-          timeMillis,
-          skip,
-          source,
-          OptionalInt.empty());
-    }
-
-    public StoredRun(
-        long firstOffset, int count, long logIndex, int position, int bytes, long timeMillis) {
-      this(firstOffset, count, logIndex, position, bytes, timeMillis, 0, Optional.empty());
-    }
-
     /** The offsets of expired runs in a lite topic. They refer to no entry. */
     public static StoredRun gap(long firstOffset, int count, long timeMillis) {
-      return new StoredRun(firstOffset, count, -1, 0, 0, timeMillis);
+      return new StoredRun(
+          firstOffset, count, -1, 0, 0, 0, timeMillis, 0, Optional.empty(), OptionalInt.empty());
     }
 
     public boolean isGap() {

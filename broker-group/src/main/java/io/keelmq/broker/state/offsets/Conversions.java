@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.offsets;
 
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.leases.LeaseQueries;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -102,12 +104,8 @@ public final class Conversions {
     return queues <= Limits.MAX_CONVERTED_QUEUES
         ? Optional.empty()
         : Optional.of(
-            "consumer group "
-                + group.name()
-                + " consumes "
-                + queues
-                + " queues: expected at most "
-                + Limits.MAX_CONVERTED_QUEUES);
+            "consumer group %s consumes %s queues: expected at most %s"
+                .formatted(group.name(), queues, Limits.MAX_CONVERTED_QUEUES));
   }
 
   /** The number of rows among which the lowest outstanding offsets are searched. */
@@ -223,9 +221,7 @@ public final class Conversions {
                   + Limits.MAX_CONVERTED_QUEUES));
     }
     return command.getTo().getFromLatest()
-        ? Optional.of(
-            Outcome.rejected(
-                Rejection.INVALID, "a converted group skips no message: leave out from latest"))
+        ? invalid("a converted group skips no message: leave out from latest")
         : ConsumerGroups.check(ConsumerGroupSettings.of(command.getTo()));
   }
 

@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.offsets;
 
+import static io.keelmq.broker.state.model.Outcome.failedCheck;
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.leases.ImportedRetryRows;
 import io.keelmq.broker.state.leases.Redeliveries;
 import io.keelmq.broker.state.model.Capacity;
@@ -99,22 +102,16 @@ public record ImportedRetries(
   private Optional<Outcome> check(Subscription at, ImportRetries command) {
     if (command.getRetriesCount() > Limits.IMPORTED_RETRIES_AT_ONCE
         || command.getRetriesList().stream().anyMatch(retry -> retry.getFailedAttempts() < 1)) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.INVALID,
-              "expected at most "
-                  + Limits.IMPORTED_RETRIES_AT_ONCE
-                  + " retries, each with a failed attempt"));
+      return invalid(
+          "expected at most "
+              + Limits.IMPORTED_RETRIES_AT_ONCE
+              + " retries, each with a failed attempt");
     }
     if (!Subscriptions.hasPosition(tables, at.groupId(), at.topicId())) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.NOT_IMPORTING,
-              "consumer group "
-                  + command.getConsumerGroup()
-                  + " has no offsets in topic "
-                  + command.getTopic()
-                  + ": import them first"));
+      return failedCheck(
+          Rejection.NOT_IMPORTING,
+          "consumer group %s has no offsets in topic %s: import them first"
+              .formatted(command.getConsumerGroup(), command.getTopic()));
     }
     return command.getRetriesList().stream()
         .filter(retry -> !isRetained(at, retry))
@@ -123,12 +120,8 @@ public record ImportedRetries(
             retry ->
                 Outcome.rejected(
                     Rejection.OFFSET_OUT_OF_RANGE,
-                    "queue "
-                        + at.queue()
-                        + " of topic "
-                        + command.getTopic()
-                        + " has no message at offset "
-                        + retry.getOffset()));
+                    "queue %s of topic %s has no message at offset %s"
+                        .formatted(at.queue(), command.getTopic(), retry.getOffset())));
   }
 
   private Optional<Outcome> checkCapacity(Subscription at, List<Retry> retries) {

@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.offsets;
 
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
@@ -7,7 +9,6 @@ import io.keelmq.broker.state.model.LockOwner;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.Outcome;
-import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.QueueLock;
@@ -190,9 +191,5 @@ public record QueueLocks(
             || Math.max(owner.clientId().length(), owner.address().length()) > Limits.MAX_CLIENT_ID
         ? invalid("client id and address: expected 1 to " + Limits.MAX_CLIENT_ID + " characters")
         : Optional.empty();
-  }
-
-  private static Optional<Outcome> invalid(String message) {
-    return Optional.of(Outcome.rejected(Rejection.INVALID, message));
   }
 }

@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.offsets;
 
+import static io.keelmq.broker.state.model.Outcome.failedCheck;
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
@@ -200,44 +203,30 @@ public record Retries(
   private static Optional<Outcome> check(SendBack command, Optional<StoredRun> run) {
     long delayMillis = command.getDelayMillis();
     if (delayMillis < 0 || delayMillis > Limits.MAX_DELAY_MILLIS) {
-      return reject(
+      return failedCheck(
           Rejection.ILLEGAL_DELIVERY_TIME,
           "delivery in " + delayMillis + " ms: expected 0 to " + Limits.MAX_DELAY_MILLIS);
     }
     if (command.getReconsumeTimes() < 0) {
-      return reject(
-          Rejection.INVALID,
-          "reconsume times " + command.getReconsumeTimes() + ": expected 0 or more");
+      return invalid("reconsume times " + command.getReconsumeTimes() + ": expected 0 or more");
     }
     return run.isPresent() && command.getOffset() >= 0
         ? Optional.empty()
-        : reject(
+        : failedCheck(
             Rejection.OFFSET_OUT_OF_RANGE,
-            "queue "
-                + command.getQueue()
-                + " of topic "
-                + command.getTopic()
-                + " has no message at offset "
-                + command.getOffset());
+            "queue %s of topic %s has no message at offset %s"
+                .formatted(command.getQueue(), command.getTopic(), command.getOffset()));
   }
 
   private static Optional<Outcome> check(HandOver command) {
     if (command.getOffsetsCount() > Limits.MAX_HANDED_OVER) {
-      return reject(
-          Rejection.INVALID,
+      return invalid(
           command.getOffsetsCount() + " messages: expected at most " + Limits.MAX_HANDED_OVER);
     }
     return command.getObstacle().length() > Limits.MAX_OBSTACLE_CHARS
-        ? reject(
-            Rejection.INVALID,
-            "an explanation of "
-                + command.getObstacle().length()
-                + " characters: expected at most "
-                + Limits.MAX_OBSTACLE_CHARS)
+        ? invalid(
+            "an explanation of %s characters: expected at most %s"
+                .formatted(command.getObstacle().length(), Limits.MAX_OBSTACLE_CHARS))
         : Optional.empty();
-  }
-
-  private static Optional<Outcome> reject(Rejection reason, String message) {
-    return Optional.of(Outcome.rejected(reason, message));
   }
 }

@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.sends;
 
+import static io.keelmq.broker.state.model.Outcome.failedCheck;
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
@@ -68,27 +71,26 @@ public record LiteSends(Tables tables, Counters counters, Deadlines deadlines) {
     if (run.placing().half()
         || run.placing().deliverAtMillis() != 0
         || run.header().getLiteNamesList().contains("")) {
-      return reject(
+      return failedCheck(
           Rejection.MESSAGE_TYPE_CONFLICT,
           "topic "
               + run.topic()
               + " is of type LITE: expected messages that have a name as their message group, and are neither delayed nor half");
     }
     if (run.count() > Limits.MAX_MESSAGES) {
-      return reject(
-          Rejection.INVALID,
+      return invalid(
           run.count()
               + " messages for a topic of type LITE: expected at most "
               + Limits.MAX_MESSAGES);
     }
     if (run.header().getLiteNamesCount() != run.count()) {
       // The leader proposed the run before it knew the topic's type.
-      return reject(
+      return failedCheck(
           Rejection.TOPIC_CHANGED,
           "topic " + run.topic() + " has just been created: send it again");
     }
     return Names.checkLiteNames(run.header().getLiteNamesList())
-        .flatMap(why -> reject(Rejection.ILLEGAL_LITE_NAME, why));
+        .flatMap(why -> failedCheck(Rejection.ILLEGAL_LITE_NAME, why));
   }
 
   /**
@@ -133,9 +135,5 @@ public record LiteSends(Tables tables, Counters counters, Deadlines deadlines) {
           deadlines.add(
               Deadline.ofLiteSweep(entry.timeMillis() + topic.liteExpiryMillis(), topic.id())));
     }
-  }
-
-  private static Optional<Outcome> reject(Rejection reason, String message) {
-    return Optional.of(Outcome.rejected(reason, message));
   }
 }

@@ -124,10 +124,8 @@ public final class MessageIds {
             Capacities.reached(
                 tables,
                 Capacity.MESSAGE_IDS,
-                maxCount
-                    + " message ids of the last "
-                    + Limits.DEDUP_MIN_MILLIS / 1_000
-                    + " s are remembered, more do not fit: send more slowly"));
+                "%s message ids of the last %s s are remembered, more do not fit: send more slowly"
+                    .formatted(maxCount, Limits.DEDUP_MIN_MILLIS / 1_000)));
   }
 
   /**

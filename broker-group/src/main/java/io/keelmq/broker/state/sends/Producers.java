@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.sends;
 
+import static io.keelmq.broker.state.model.Outcome.failedCheck;
+
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -190,17 +192,11 @@ public final class Producers {
   }
 
   private static Optional<Outcome> reject(Rejection reason, ProducerSequence batch, String why) {
-    return Optional.of(Outcome.rejected(reason, text(batch, why)));
+    return failedCheck(reason, text(batch, why));
   }
 
   private static String text(ProducerSequence batch, String why) {
-    return "producer "
-        + batch.getProducerId()
-        + " epoch "
-        + batch.getEpoch()
-        + " sequence "
-        + batch.getSequence()
-        + ": "
-        + why;
+    return "producer %s epoch %s sequence %s: %s"
+        .formatted(batch.getProducerId(), batch.getEpoch(), batch.getSequence(), why);
   }
 }

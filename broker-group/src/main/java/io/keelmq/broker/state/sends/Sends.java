@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.sends;
 
+import static io.keelmq.broker.state.model.Outcome.failedCheck;
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.HeldId;
@@ -302,11 +305,8 @@ public record Sends(
           || run.bytes() < run.storedBytes()
           || run.position() < 0) {
         return invalid(
-            "a run of "
-                + run.count()
-                + " messages in "
-                + run.bytes()
-                + " bytes: expected at least one message, and a byte for each");
+            "a run of %s messages in %s bytes: expected at least one message, and a byte for each"
+                .formatted(run.count(), run.bytes()));
       }
       Optional<Outcome> misplaced = HeldMessages.check(tables, entry, topic, run.placing());
       if (misplaced.isPresent()) {
@@ -342,22 +342,20 @@ public record Sends(
       if (send.command().hasClientId()
           && send.command().hasTopicVersion()
           && send.command().getTopicVersion() != topic.version()) {
-        return Optional.of(
-            Outcome.rejected(
-                Rejection.TOPIC_CHANGED, "topic " + topic.name() + " has changed: send it again"));
+        return failedCheck(
+            Rejection.TOPIC_CHANGED, "topic " + topic.name() + " has changed: send it again");
       }
       boolean isRepeat =
           send.command().hasClientId()
               && !topic.takes(run.queue())
               && firstCopy(entry, topic, send.clientOf(i), run).isPresent();
       if (!topic.takes(run.queue()) && !isRepeat) {
-        return Optional.of(
-            Outcome.rejected(
-                Rejection.QUEUE_MOVED,
-                (topic.has(run.queue())
-                        ? "queue " + run.queue() + " of topic " + topic.name() + " is closed"
-                        : topic.whyNot(run.queue()))
-                    + ": fetch the routes and send the messages to the queue that takes them"));
+        return failedCheck(
+            Rejection.QUEUE_MOVED,
+            (topic.has(run.queue())
+                    ? "queue " + run.queue() + " of topic " + topic.name() + " is closed"
+                    : topic.whyNot(run.queue()))
+                + ": fetch the routes and send the messages to the queue that takes them");
       }
     }
     return Optional.empty();
@@ -390,9 +388,5 @@ public record Sends(
     return messageId.isEmpty() || messageId.length() > Limits.MAX_MESSAGE_ID
         ? invalid("message id: expected 1 to " + Limits.MAX_MESSAGE_ID + " characters")
         : Optional.empty();
-  }
-
-  private static Optional<Outcome> invalid(String message) {
-    return Optional.of(Outcome.rejected(Rejection.INVALID, message));
   }
 }

@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.topics;
 
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
@@ -93,11 +95,8 @@ public final class Catalogue {
     for (String name : names) {
       if (!Names.isBrokerGroup(name)) {
         return invalid(
-            "broker group name \""
-                + name
-                + "\": expected 1 to "
-                + Limits.MAX_BROKER_GROUP_NAME
-                + " of letters, digits, _ and -");
+            "broker group name \"%s\": expected 1 to %s of letters, digits, _ and -"
+                .formatted(name, Limits.MAX_BROKER_GROUP_NAME));
       }
     }
     return new HashSet<>(names).size() < names.size()
@@ -109,11 +108,9 @@ public final class Catalogue {
     int both = Math.min(known.names().size(), command.getBrokerGroupsCount());
     if (!known.names().subList(0, both).equals(command.getBrokerGroupsList().subList(0, both))) {
       return invalid(
-          "the broker groups are "
-              + known.names()
-              + ", not "
-              + command.getBrokerGroupsList()
-              + ": groups can only be added at the end, because each keeps its number");
+          ("the broker groups are %s, not %s: groups can only be added at the end, because"
+                  + " each keeps its number")
+              .formatted(known.names(), command.getBrokerGroupsList()));
     }
     if (!known.names().isEmpty() && known.self() != command.getSelf()) {
       return invalid(
@@ -175,10 +172,8 @@ public final class Catalogue {
   private static Optional<Outcome> check(BrokerGroups known, DrainBrokerGroup command) {
     if (!known.staying().contains(command.getBrokerGroup())) {
       return invalid(
-          "there is no broker group "
-              + command.getBrokerGroup()
-              + ": the cluster has "
-              + known.staying());
+          "there is no broker group %s: the cluster has %s"
+              .formatted(command.getBrokerGroup(), known.staying()));
     }
     return command.getDrained() && known.open().equals(List.of(command.getBrokerGroup()))
         ? invalid("all other broker groups are drained, and one has to take new messages")
@@ -294,9 +289,5 @@ public final class Catalogue {
 
   private void put(Progress progress) {
     tables.put(Table.CATALOG, Keys.catalogue(), CatalogueRows.progress(progress));
-  }
-
-  private static Optional<Outcome> invalid(String message) {
-    return Optional.of(Outcome.rejected(Rejection.INVALID, message));
   }
 }

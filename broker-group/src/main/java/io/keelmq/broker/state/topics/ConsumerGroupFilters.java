@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.topics;
 
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
@@ -133,20 +135,14 @@ public record ConsumerGroupFilters(Tables tables) {
   private static Optional<Outcome> check(UpdateFilters command) {
     int changes = command.getJoinedCount() + command.getLeftCount() + command.getExpiredCount();
     if (changes > Limits.MAX_FILTER_CHANGES) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.INVALID,
-              changes + " changes of filters: expected at most " + Limits.MAX_FILTER_CHANGES));
+      return invalid(
+          changes + " changes of filters: expected at most " + Limits.MAX_FILTER_CHANGES);
     }
     for (FilterText text : FilterText.allOf(command.getJoinedList())) {
       if (text.expression().length() > Limits.MAX_FILTER_EXPRESSION) {
-        return Optional.of(
-            Outcome.rejected(
-                Rejection.INVALID,
-                "a filter of "
-                    + text.expression().length()
-                    + " characters: expected at most "
-                    + Limits.MAX_FILTER_EXPRESSION));
+        return invalid(
+            "a filter of %s characters: expected at most %s"
+                .formatted(text.expression().length(), Limits.MAX_FILTER_EXPRESSION));
       }
     }
     return Optional.empty();
@@ -155,15 +151,12 @@ public record ConsumerGroupFilters(Tables tables) {
   private static Outcome tooMany(UpdateFilters command, int known) {
     return Outcome.rejected(
         Rejection.TOO_MANY,
-        "consumer group "
-            + command.getConsumerGroup()
-            + " has "
-            + known
-            + " different filters at topic "
-            + command.getTopic()
-            + ", at most "
-            + Limits.MAX_FILTERS_PER_GROUP
-            + " are allowed: use another consumer group, or wait until filters without clients"
-            + " expire");
+        ("consumer group %s has %s different filters at topic %s, at most %s are allowed: use"
+                + " another consumer group, or wait until filters without clients expire")
+            .formatted(
+                command.getConsumerGroup(),
+                known,
+                command.getTopic(),
+                Limits.MAX_FILTERS_PER_GROUP));
   }
 }

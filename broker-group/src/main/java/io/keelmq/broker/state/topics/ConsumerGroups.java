@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.topics;
 
+import static io.keelmq.broker.state.model.Outcome.failedCheck;
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -162,11 +165,8 @@ public final class ConsumerGroups {
         ? Outcome.of(new Reply.Done())
         : Outcome.rejected(
             Rejection.CONSUMER_GROUP_EXISTS,
-            "consumer group "
-                + command.getConsumerGroup()
-                + " exists and is "
-                + present.get().settings().describe()
-                + ": delete it first, or take its settings");
+            "consumer group %s exists and is %s: delete it first, or take its settings"
+                .formatted(command.getConsumerGroup(), present.get().settings().describe()));
   }
 
   /** Whether a consumer may have given these settings to a group without a kind. */
@@ -240,20 +240,14 @@ public final class ConsumerGroups {
   private static Optional<Outcome> checkBinding(
       LiteBinding binding, ConsumerGroupSettings settings) {
     if (!settings.fifo() || settings.fromLatest()) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.INVALID,
-              "only a FIFO group that starts at the earliest message can be bound to a lite topic: create the group with its binding"));
+      return invalid(
+          "only a FIFO group that starts at the earliest message can be bound to a lite topic: create the group with its binding");
     }
     return binding.clientQuota() >= 1 && binding.clientQuota() <= Limits.MAX_LITE_CLIENT_QUOTA
         ? Topics.checkName(binding.topic())
-        : Optional.of(
-            Outcome.rejected(
-                Rejection.INVALID,
-                "a quota of "
-                    + binding.clientQuota()
-                    + " names: expected 1 to "
-                    + Limits.MAX_LITE_CLIENT_QUOTA));
+        : invalid(
+            "a quota of %s names: expected 1 to %s"
+                .formatted(binding.clientQuota(), Limits.MAX_LITE_CLIENT_QUOTA));
   }
 
   /** Whether an unused group takes the kind that its first consumer needs. */
@@ -327,11 +321,10 @@ public final class ConsumerGroups {
   public static Optional<Outcome> checkLostBinding(TableReads tables, Topic topic, String name) {
     return topic.isLite()
             && tables.get(Table.CATALOG, Keys.lostBinding(name, topic.name())).isPresent()
-        ? Optional.of(
-            Outcome.rejected(
-                Rejection.CONSUMER_GROUP_KIND_CONFLICT,
-                "consumer group %s has lost its binding to the lite topics of %s, so its lite consumers would get all of them: create it with --lite-parent, or use another group"
-                    .formatted(name, topic.name())))
+        ? failedCheck(
+            Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+            "consumer group %s has lost its binding to the lite topics of %s, so its lite consumers would get all of them: create it with --lite-parent, or use another group"
+                .formatted(name, topic.name()))
         : Optional.empty();
   }
 
@@ -410,15 +403,10 @@ public final class ConsumerGroups {
     if (command.getEpoch() != epoch) {
       return Outcome.rejected(
           Rejection.EPOCH_FENCED,
-          "consumer group "
-              + command.getConsumerGroup()
-              + " is in epoch "
-              + epoch
-              + " at topic "
-              + command.getTopic()
-              + ", not "
-              + command.getEpoch()
-              + ": it was moved; read its offsets again");
+          ("consumer group %s is in epoch %s at topic %s, not %s: it was moved; read its"
+                  + " offsets again")
+              .formatted(
+                  command.getConsumerGroup(), epoch, command.getTopic(), command.getEpoch()));
     }
     if (group.isEmpty()) {
       Optional<Outcome> refused =
@@ -634,9 +622,7 @@ public final class ConsumerGroups {
   private static Optional<Outcome> checkStart(long millis) {
     return millis >= 0 && millis < Long.MAX_VALUE
         ? Optional.empty()
-        : Optional.of(
-            Outcome.rejected(
-                Rejection.INVALID, "start at " + millis + ": expected milliseconds since 1970"));
+        : invalid("start at " + millis + ": expected milliseconds since 1970");
   }
 
   /** Creates the group or changes its kind, if it needs that to lease messages. */
@@ -681,11 +667,10 @@ public final class ConsumerGroups {
   private Optional<Outcome> checkLiteReader(Topic lite, String name) {
     Optional<GroupRow> group = find(tables, name);
     if (group.isEmpty()) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.CONSUMER_GROUP_NOT_FOUND,
-              "consumer group %s does not exist, and topic %s has lite topics: create the group first"
-                  .formatted(name, lite.name())));
+      return failedCheck(
+          Rejection.CONSUMER_GROUP_NOT_FOUND,
+          "consumer group %s does not exist, and topic %s has lite topics: create the group first"
+              .formatted(name, lite.name()));
     }
     return group
         .get()
@@ -892,14 +877,10 @@ public final class ConsumerGroups {
   private Optional<Outcome> make(
       LogEntryInfo entry, String name, ConsumerGroupSettings settings, long limit) {
     if (!Names.isConsumerGroup(name)) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.ILLEGAL_CONSUMER_GROUP,
-              "consumer group name \""
-                  + name
-                  + "\": expected 1 to "
-                  + Limits.MAX_CONSUMER_GROUP_NAME
-                  + " of letters, digits, %, _ and -"));
+      return failedCheck(
+          Rejection.ILLEGAL_CONSUMER_GROUP,
+          "consumer group name \"%s\": expected 1 to %s of letters, digits, %%, _ and -"
+              .formatted(name, Limits.MAX_CONSUMER_GROUP_NAME));
     }
     Optional<Outcome> full = checkCapacity(tables, limit);
     if (full.isPresent()) {
@@ -936,32 +917,22 @@ public final class ConsumerGroups {
 
   private Optional<Outcome> check(Topic topic, List<LogQueueOffset> offsets) {
     if (offsets.isEmpty() || offsets.size() > Limits.MAX_QUEUES) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.INVALID, offsets.size() + " offsets: expected 1 to " + Limits.MAX_QUEUES));
+      return invalid(offsets.size() + " offsets: expected 1 to " + Limits.MAX_QUEUES);
     }
     for (var target : offsets) {
       if (!topic.has(target.getQueue())) {
         return Optional.of(queueNotFound(topic, target.getQueue()));
       }
       if (target.getOffset() < 0) {
-        return Optional.of(
-            Outcome.rejected(
-                Rejection.ILLEGAL_OFFSET, "offset " + target.getOffset() + ": expected 0 or more"));
+        return failedCheck(
+            Rejection.ILLEGAL_OFFSET, "offset " + target.getOffset() + ": expected 0 or more");
       }
       long end = Queues.find(tables, topic.id(), target.getQueue()).endOffset();
       if (target.getOffset() > end) {
-        return Optional.of(
-            Outcome.rejected(
-                Rejection.OFFSET_OUT_OF_RANGE,
-                "offset "
-                    + target.getOffset()
-                    + " is beyond the end of queue "
-                    + target.getQueue()
-                    + " of topic "
-                    + topic.name()
-                    + ", which is "
-                    + end));
+        return failedCheck(
+            Rejection.OFFSET_OUT_OF_RANGE,
+            "offset %s is beyond the end of queue %s of topic %s, which is %s"
+                .formatted(target.getOffset(), target.getQueue(), topic.name(), end));
       }
     }
     return Optional.empty();
@@ -974,17 +945,12 @@ public final class ConsumerGroups {
   public static Optional<Outcome> check(ConsumerGroupSettings settings) {
     if (settings.kind() == ConsumptionKind.OFFSET
         && !settings.equals(ConsumerGroupSettings.of(ConsumptionKind.OFFSET))) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.INVALID,
-              "FIFO, attempts, from where to begin and how long filters are kept are settings of"
-                  + " consumer groups of kind LEASE: choose that kind, or leave them out"));
+      return invalid(
+          "FIFO, attempts, from where to begin and how long filters are kept are settings of"
+              + " consumer groups of kind LEASE: choose that kind, or leave them out");
     }
     if (settings.maxAttempts() < 1 || settings.maxAttempts() > Limits.MAX_ATTEMPTS) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.INVALID,
-              settings.maxAttempts() + " attempts: expected 1 to " + Limits.MAX_ATTEMPTS));
+      return invalid(settings.maxAttempts() + " attempts: expected 1 to " + Limits.MAX_ATTEMPTS);
     }
     List<Long> delays = settings.retryDelaysMillis();
     if (delays.size() > Limits.MAX_RETRY_DELAYS
@@ -993,20 +959,14 @@ public final class ConsumerGroups {
                 millis ->
                     millis < Limits.MIN_RETRY_DELAY_MILLIS
                         || millis > Limits.MAX_INVISIBLE_MILLIS)) {
-      return Optional.of(
-          Outcome.rejected(
-              Rejection.INVALID,
-              "retry delays: expected at most " + Limits.MAX_RETRY_DELAYS + ", each 1 s to 12 h"));
+      return invalid(
+          "retry delays: expected at most " + Limits.MAX_RETRY_DELAYS + ", each 1 s to 12 h");
     }
     return settings.filterKeepMillis() < 0
             || settings.filterKeepMillis() > Limits.MAX_FILTER_KEEP_MILLIS
-        ? Optional.of(
-            Outcome.rejected(
-                Rejection.INVALID,
-                "filters kept for "
-                    + settings.filterKeepMillis()
-                    + " ms: expected 0 to "
-                    + Limits.MAX_FILTER_KEEP_MILLIS))
+        ? invalid(
+            "filters kept for %s ms: expected 0 to %s"
+                .formatted(settings.filterKeepMillis(), Limits.MAX_FILTER_KEEP_MILLIS))
         : settings.lite().flatMap(binding -> checkBinding(binding, settings));
   }
 

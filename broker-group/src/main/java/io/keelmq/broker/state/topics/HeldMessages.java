@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.topics;
 
+import static io.keelmq.broker.state.model.Outcome.failedCheck;
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Checks;
@@ -89,28 +92,22 @@ public final class HeldMessages {
   public static Optional<Outcome> check(
       TableReads tables, LogEntryInfo entry, Topic topic, Placing placing) {
     if (placing.deliverAtMillis() != 0 && placing.half()) {
-      return reject(
-          Rejection.INVALID, "a message is delayed or half, not both: send it as one of them");
+      return invalid("a message is delayed or half, not both: send it as one of them");
     }
     if (placing.deliverAtMillis() < 0) {
-      return reject(
+      return failedCheck(
           Rejection.ILLEGAL_DELIVERY_TIME,
           "delivery at " + placing.deliverAtMillis() + ": expected milliseconds since 1970");
     }
     if (placing.firstCheckMillis() < 0
         || placing.firstCheckMillis() > Limits.MAX_FIRST_CHECK_MILLIS
         || (placing.firstCheckMillis() != 0 && !placing.half())) {
-      return reject(
-          Rejection.INVALID,
-          "first check after "
-              + placing.firstCheckMillis()
-              + " ms: expected 0 to "
-              + Limits.MAX_FIRST_CHECK_MILLIS
-              + ", and 0 for what is not half");
+      return invalid(
+          "first check after %s ms: expected 0 to %s, and 0 for what is not half"
+              .formatted(placing.firstCheckMillis(), Limits.MAX_FIRST_CHECK_MILLIS));
     }
     if (placing.half() ? !placing.schedule().isValid() : !placing.schedule().isDefault()) {
-      return reject(
-          Rejection.INVALID, "the schedule of checks is out of range, or the run is not half");
+      return invalid("the schedule of checks is out of range, or the run is not half");
     }
     if (placing.deliverAtMillis() != 0 && !placing.anyTopicType() && !topic.type().takesDelayed()) {
       return conflict(tables, topic, "delayed messages", TopicType.DELAY);
@@ -121,7 +118,7 @@ public final class HeldMessages {
     // A difference, because the sum of two times may overflow.
     long delayMillis = dueMillis(tables, placing) - entry.timeMillis();
     if (delayMillis > Limits.MAX_DELAY_MILLIS) {
-      return reject(
+      return failedCheck(
           Rejection.ILLEGAL_DELIVERY_TIME,
           "delivery in " + delayMillis + " ms: expected at most " + Limits.MAX_DELAY_MILLIS);
     }
@@ -253,11 +250,8 @@ public final class HeldMessages {
     if (held.isEmpty()) {
       return Outcome.rejected(
           Rejection.HELD_NOT_FOUND,
-          "message "
-              + id
-              + " does not wait in topic "
-              + command.getTopic()
-              + ": it was delivered or recalled before, or never sent");
+          "message %s does not wait in topic %s: it was delivered or recalled before, or never sent"
+              .formatted(id, command.getTopic()));
     }
     if (held.get().half()) {
       return Outcome.rejected(
@@ -350,11 +344,8 @@ public final class HeldMessages {
     if (decision.isEmpty()) {
       return Outcome.rejected(
           Rejection.HELD_NOT_FOUND,
-          "half message "
-              + id
-              + " does not wait in topic "
-              + topic.name()
-              + ": it was decided long ago, or never sent");
+          "half message %s does not wait in topic %s: it was decided long ago, or never sent"
+              .formatted(id, topic.name()));
     }
     boolean wasCommitted = decision.get().offset() != DecisionRow.ROLLED_BACK;
     if (wasCommitted != command.getCommit()) {
@@ -545,7 +536,7 @@ public final class HeldMessages {
     boolean mixedHelps =
         topic.type().canBecome(TopicType.MIXED)
             && FeatureLevels.read(tables).allows(Feature.CHANGED_TYPES);
-    return reject(
+    return failedCheck(
         Rejection.MESSAGE_TYPE_CONFLICT,
         "topic "
             + topic.name()
@@ -556,9 +547,5 @@ public final class HeldMessages {
             + " need one of type "
             + needed
             + (mixedHelps ? ". " + TopicType.MIXED_ADVICE : ""));
-  }
-
-  private static Optional<Outcome> reject(Rejection reason, String message) {
-    return Optional.of(Outcome.rejected(reason, message));
   }
 }

@@ -99,15 +99,11 @@ public final class NamespaceBindings {
             bound ->
                 Outcome.rejected(
                     Rejection.NAMESPACE_BOUND,
-                    "clients with the namespace "
-                        + bound.namespace()
-                        + " use topic "
-                        + bound.topic().name()
-                        + ", and would leave their messages there for "
-                        + name
-                        + ": stop their producers, let their consumers catch up and stop them, then run `"
-                        + bound.release()
-                        + "`"));
+                    ("clients with the namespace %s use topic %s, and would leave their"
+                            + " messages there for %s: stop their producers, let their consumers catch"
+                            + " up and stop them, then run `%s`")
+                        .formatted(
+                            bound.namespace(), bound.topic().name(), name, bound.release())));
   }
 
   /** Keeps the clients of a deleted topic away from the topic without their namespace. */
@@ -137,22 +133,15 @@ public final class NamespaceBindings {
     if (fallback.has(tables, DELETED)) {
       return Outcome.rejected(
           Rejection.TOPIC_NOT_FOUND,
-          "topic "
-              + fallback.ownTopic()
-              + " was deleted: create it again, or let its clients use "
-              + fallback.topic().name()
-              + " with `"
-              + fallback.release()
-              + "`");
+          "topic %s was deleted: create it again, or let its clients use %s with `%s`"
+              .formatted(fallback.ownTopic(), fallback.topic().name(), fallback.release()));
     }
     if (fallback.allOfTopic(tables, BOUND).size() == MAX_NAMESPACES) {
       return Outcome.rejected(
           Rejection.LIMIT_REACHED,
-          "topic "
-              + fallback.topic().name()
-              + " has clients of "
-              + MAX_NAMESPACES
-              + " namespaces: release one with `keelmq topic release`, or set namespaces=ignore");
+          ("topic %s has clients of %s namespaces: release one with `keelmq topic release`, or"
+                  + " set namespaces=ignore")
+              .formatted(fallback.topic().name(), MAX_NAMESPACES));
     }
     tables.put(Table.CATALOG, fallback.key(BOUND), Rows.int64(entry.index()));
     return Outcome.of(new Reply.Done());

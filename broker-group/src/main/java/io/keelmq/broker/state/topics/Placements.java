@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.topics;
 
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.Feature;
@@ -175,13 +177,8 @@ public record Placements(Tables tables, Topics topics, Catalogue catalogue) {
             .orElseGet(() -> change(entry, present.get(), wanted))
         : Outcome.rejected(
             Rejection.TOPIC_CHANGED,
-            "topic "
-                + wanted.name()
-                + " has version "
-                + Math.max(0, version)
-                + ", not "
-                + replaces
-                + ": read it again");
+            "topic %s has version %s, not %s: read it again"
+                .formatted(wanted.name(), Math.max(0, version), replaces));
   }
 
   private Outcome copy(LogEntryInfo entry, PlaceTopic command) {
@@ -322,11 +319,8 @@ public record Placements(Tables tables, Topics topics, Catalogue catalogue) {
     for (int queue = 0; queue < moves.follows().size(); queue++) {
       if (moves.follows().get(queue) < -1 || moves.follows().get(queue) >= queue) {
         return invalid(
-            "queue "
-                + queue
-                + " follows queue "
-                + moves.follows().get(queue)
-                + ": expected a lower number, or -1");
+            "queue %s follows queue %s: expected a lower number, or -1"
+                .formatted(queue, moves.follows().get(queue)));
       }
     }
     for (int queue = 0; queue < moves.starts().size(); queue++) {
@@ -388,17 +382,7 @@ public record Placements(Tables tables, Topics topics, Catalogue catalogue) {
     return self == spread.self()
         ? Optional.empty()
         : invalid(
-            "this broker group, "
-                + name
-                + ", has place "
-                + self
-                + " among "
-                + spread.groups()
-                + ", not "
-                + spread.self());
-  }
-
-  private static Optional<Outcome> invalid(String message) {
-    return Optional.of(Outcome.rejected(Rejection.INVALID, message));
+            "this broker group, %s, has place %s among %s, not %s"
+                .formatted(name, self, spread.groups(), spread.self()));
   }
 }

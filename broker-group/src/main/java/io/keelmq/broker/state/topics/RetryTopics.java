@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.topics;
 
+import static io.keelmq.broker.state.model.Outcome.failedCheck;
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
@@ -78,10 +81,7 @@ public final class RetryTopics {
   static Optional<Outcome> checkChange(TableReads tables, String name) {
     return name.startsWith(Names.RETRIES)
             && Topics.find(tables, name).filter(topic -> isPart(tables, topic)).isPresent()
-        ? Optional.of(
-            Outcome.rejected(
-                Rejection.INVALID,
-                "topic " + name + " holds the retries of a consumer group, and has no settings"))
+        ? invalid("topic " + name + " holds the retries of a consumer group, and has no settings")
         : Optional.empty();
   }
 
@@ -94,7 +94,7 @@ public final class RetryTopics {
     }
     return isPart(tables, present.get())
         ? Optional.empty()
-        : Optional.of(Outcome.rejected(Rejection.TOPIC_EXISTS, Names.retryTopicIsTaken(name)));
+        : failedCheck(Rejection.TOPIC_EXISTS, Names.retryTopicIsTaken(name));
   }
 
   /**

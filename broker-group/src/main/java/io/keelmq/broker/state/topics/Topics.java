@@ -1,5 +1,8 @@
 package io.keelmq.broker.state.topics;
 
+import static io.keelmq.broker.state.model.Outcome.failedCheck;
+import static io.keelmq.broker.state.model.Outcome.invalid;
+
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Deduplication;
@@ -170,7 +173,8 @@ public final class Topics {
   Optional<Outcome> checkInternalCapacity() {
     return counters.get(Counters.TOPICS) < most(tables)
         ? Optional.empty()
-        : reject(Rejection.TOO_MANY, "there are " + most(tables) + " topics: delete one first");
+        : failedCheck(
+            Rejection.TOO_MANY, "there are " + most(tables) + " topics: delete one first");
   }
 
   /**
@@ -226,13 +230,8 @@ public final class Topics {
     if (queues < before.queues()) {
       return Outcome.rejected(
           Rejection.INVALID,
-          "topic "
-              + before.name()
-              + " has "
-              + before.queues()
-              + " queues and cannot shrink to "
-              + queues
-              + ": queues can be added, not taken away");
+          "topic %s has %s queues and cannot shrink to %s: queues can be added, not taken away"
+              .formatted(before.name(), before.queues(), queues));
     }
     TopicType type =
         command.getTypeValue() == 0 ? before.type() : TopicType.ofCode(command.getTypeValue());
@@ -271,15 +270,9 @@ public final class Topics {
     if (mayChange ? before.type().canBecome(wanted) : wanted == before.type()) {
       return Optional.empty();
     }
-    return Optional.of(
-        Outcome.rejected(
-            Rejection.INVALID,
-            "topic "
-                + before.name()
-                + " is of type "
-                + before.type()
-                + ", which cannot become "
-                + wanted));
+    return invalid(
+        "topic %s is of type %s, which cannot become %s"
+            .formatted(before.name(), before.type(), wanted));
   }
 
   /** Replaces the settings of a topic. */
@@ -422,19 +415,16 @@ public final class Topics {
   static Optional<Outcome> checkName(String topic) {
     return Names.isTopic(topic)
         ? Optional.empty()
-        : reject(
+        : failedCheck(
             Rejection.ILLEGAL_TOPIC,
-            "topic name \""
-                + topic
-                + "\": expected 1 to "
-                + Limits.MAX_TOPIC_NAME
-                + " of letters, digits, %, _ and -");
+            "topic name \"%s\": expected 1 to %s of letters, digits, %%, _ and -"
+                .formatted(topic, Limits.MAX_TOPIC_NAME));
   }
 
   static Optional<Outcome> checkQueues(int queues) {
     return queues >= 1 && queues <= Limits.MAX_QUEUES
         ? Optional.empty()
-        : reject(Rejection.INVALID, queues + " queues: expected 1 to " + Limits.MAX_QUEUES);
+        : invalid(queues + " queues: expected 1 to " + Limits.MAX_QUEUES);
   }
 
   private static Optional<Outcome> checkLite(
@@ -442,52 +432,38 @@ public final class Topics {
     if (type != TopicType.LITE) {
       return expiryMillis == 0
           ? Optional.empty()
-          : reject(Rejection.INVALID, "only topics of type LITE have names that expire");
+          : invalid("only topics of type LITE have names that expire");
     }
     if (topic.startsWith(Names.DEAD_LETTERS) || topic.startsWith(Names.RETRIES)) {
-      return reject(Rejection.INVALID, "a topic of dead letters or retries cannot be of type LITE");
+      return invalid("a topic of dead letters or retries cannot be of type LITE");
     }
     if (queues != 1) {
-      return reject(Rejection.INVALID, "a topic of type LITE has one queue, not " + queues);
+      return invalid("a topic of type LITE has one queue, not " + queues);
     }
     return expiryMillis >= 0 && expiryMillis <= Limits.MAX_LITE_EXPIRY_MILLIS
         ? Optional.empty()
-        : reject(
-            Rejection.INVALID,
-            "names expire after "
-                + expiryMillis
-                + " ms: expected 0 (never) to "
-                + Limits.MAX_LITE_EXPIRY_MILLIS);
+        : invalid(
+            "names expire after %s ms: expected 0 (never) to %s"
+                .formatted(expiryMillis, Limits.MAX_LITE_EXPIRY_MILLIS));
   }
 
   static Optional<Outcome> checkRetention(String topic, long millis, long bytes) {
     if (millis < 0 || millis > Limits.MAX_RETENTION_MILLIS) {
-      return reject(
-          Rejection.INVALID,
-          "retention of "
-              + millis
-              + " ms: expected 0 (for ever) to "
-              + Limits.MAX_RETENTION_MILLIS);
+      return invalid(
+          "retention of %s ms: expected 0 (for ever) to %s"
+              .formatted(millis, Limits.MAX_RETENTION_MILLIS));
     }
     if (bytes < 0 || bytes > Limits.MAX_RETENTION_BYTES) {
-      return reject(
-          Rejection.INVALID,
-          "retention of "
-              + bytes
-              + " bytes a queue: expected 0 (any number) to "
-              + Limits.MAX_RETENTION_BYTES);
+      return invalid(
+          "retention of %s bytes a queue: expected 0 (any number) to %s"
+              .formatted(bytes, Limits.MAX_RETENTION_BYTES));
     }
     // Dead letters are stored among other messages, so their own size is unknown.
     return bytes > 0 && topic.startsWith(DeadLetters.TOPIC_PREFIX)
-        ? reject(
-            Rejection.INVALID,
+        ? invalid(
             "topic "
                 + topic
                 + " holds dead letters, which have no size of their own: limit them by time")
         : Optional.empty();
-  }
-
-  private static Optional<Outcome> reject(Rejection reason, String message) {
-    return Optional.of(Outcome.rejected(reason, message));
   }
 }

@@ -56,7 +56,7 @@ class AppendAnswersTest {
     log = SegmentedLog.open(SegmentedLogOptions.in(folder), disk);
     var options = new LogManagerOptions();
     options.setGroupId("group");
-    options.setLogStorage(new SegmentedLogStorage(log));
+    options.setLogStorage(new SegmentedLogStorage(log, () -> false, data -> {}, record -> false));
     options.setConfigurationManager(new ConfigurationManager());
     options.setNodeMetrics(new NodeMetrics(false));
     options.setRaftOptions(new RaftOptions());

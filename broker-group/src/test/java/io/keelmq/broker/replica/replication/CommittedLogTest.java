@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
-import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.testing.TestRuns;
 import io.keelmq.raftlog.LogRecord;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
@@ -77,9 +77,9 @@ class CommittedLogTest {
               served.applied(1, entry);
               assertEquals(
                   Optional.of(entry.slice(8, 8)),
-                  served.recordsInMemory(new StoredRun(0, 1, 1, 8, 8, 0)));
+                  served.recordsInMemory(TestRuns.plain(0, 1, 1, 8, 8, 0)));
             });
-    assertEquals(Optional.empty(), served.recordsInMemory(new StoredRun(0, 1, 257, 8, 8, 0)));
+    assertEquals(Optional.empty(), served.recordsInMemory(TestRuns.plain(0, 1, 257, 8, 8, 0)));
   }
 
   @Test

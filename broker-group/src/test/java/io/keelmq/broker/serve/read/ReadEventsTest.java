@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.testing.TestRuns;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.ReadBatch;
@@ -46,7 +47,7 @@ class ReadEventsTest {
 
   @Test
   void hasNoSourceElsewhere() throws IOException {
-    var run = new StoredRun(7, 4, 1, POSITION, entry.capacity() - POSITION, 99);
+    var run = TestRuns.plain(7, 4, 1, POSITION, entry.capacity() - POSITION, 99);
 
     ReadBatch batch = batch(cursor(7, run), id -> "");
 
@@ -61,7 +62,7 @@ class ReadEventsTest {
 
   private StoredRun letter(long first, int count, int skip, Source source) {
     int bytes = entry.capacity() - POSITION;
-    return new StoredRun(first, count, 1, POSITION, bytes, 99, skip, Optional.of(source));
+    return TestRuns.plain(first, count, 1, POSITION, bytes, 99, skip, Optional.of(source));
   }
 
   private static ReadCursor cursor(long next, StoredRun run) {

@@ -103,7 +103,7 @@ final class Broker {
             REMOTING,
             RocketmqOptions.DEFAULTS,
             world::wallClock,
-            services.brokerGroups(),
+            services.groups(),
             port,
             routes,
             name,

@@ -17,6 +17,7 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LeaseScript;
 import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.broker.state.testing.TestRuns;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -60,7 +61,7 @@ class DeadLetterTest {
 
   private StateRecords.StoredRun letter(
       long offset, StateRecords.StoredRun original, int skip, int count, long timeMillis) {
-    return new StateRecords.StoredRun(
+    return TestRuns.plain(
         offset,
         count,
         original.logIndex(),

@@ -28,6 +28,7 @@ import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.OldestRows;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.MapTables;
+import io.keelmq.broker.state.testing.TestRuns;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
@@ -162,7 +163,7 @@ class RowsTest {
   @Test
   void readsAndWritesRunsOfBeforeThereWereDeadLetters() {
     byte[] bytes = hex("0000000000000009 00000000000f4240 00000064 00000032 00000005");
-    var run = new StoredRun(3, 5, 9, 100, 50, 1_000_000);
+    var run = TestRuns.plain(3, 5, 9, 100, 50, 1_000_000);
 
     assertEquals(run, Rows.run(3, bytes));
     assertArrayEquals(bytes, Rows.run(run));
@@ -213,11 +214,11 @@ class RowsTest {
         hex(
             "0000000000000009 00000000000f4240 00000064 00000032 00000001"
                 + "00000002 0000000000000004 00000001 000000000000000b");
-    var letter = new StoredRun(3, 1, 9, 100, 50, 1_000_000, 2, Optional.of(new Source(4, 1, 11)));
+    var letter = TestRuns.plain(3, 1, 9, 100, 50, 1_000_000, 2, Optional.of(new Source(4, 1, 11)));
 
     assertArrayEquals(bytes, Rows.run(letter));
     assertEquals(letter, Rows.run(3, bytes));
-    var part = new StoredRun(3, 1, 9, 100, 50, 1_000_000, 2, Optional.empty());
+    var part = TestRuns.plain(3, 1, 9, 100, 50, 1_000_000, 2, Optional.empty());
     assertEquals(part, Rows.run(3, Rows.run(part)));
   }
 

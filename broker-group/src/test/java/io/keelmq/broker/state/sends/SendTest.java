@@ -16,12 +16,12 @@ import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
-import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.StateScript.FedCommand;
 import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.broker.state.testing.TestRuns;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,9 +63,9 @@ class SendTest {
 
     assertEquals(
         List.of(
-            new StoredRun(0, 5, 2, 100, 50, 1_000_000),
-            new StoredRun(5, 1, 2, 999, 10, 1_000_000),
-            new StoredRun(6, 1, 3, 1009, 10, 1_000_000)),
+            TestRuns.plain(0, 5, 2, 100, 50, 1_000_000),
+            TestRuns.plain(5, 1, 2, 999, 10, 1_000_000),
+            TestRuns.plain(6, 1, 3, 1009, 10, 1_000_000)),
         script.view.runs(topicId, 0, 0, 10));
   }
 

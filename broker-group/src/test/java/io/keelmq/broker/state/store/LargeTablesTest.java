@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.testing.TestRuns;
 import io.keelmq.testing.Progress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -66,7 +66,9 @@ class LargeTablesTest {
       int end = queue == 1 ? DELETED : DELETED + 1;
       for (int offset = 0; offset < end; offset++) {
         tables.put(
-            Table.RUNS, Keys.run(1, queue, offset), Rows.run(new StoredRun(offset, 1, 1, 0, 1, 0)));
+            Table.RUNS,
+            Keys.run(1, queue, offset),
+            Rows.run(TestRuns.plain(offset, 1, 1, 0, 1, 0)));
         if (offset < DELETED) {
           tables.delete(Table.RUNS, Keys.run(1, queue, offset));
         }

@@ -23,7 +23,6 @@ import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.HeldCounts;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
-import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Rows;
@@ -32,6 +31,7 @@ import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.StateScript.FedCommand;
 import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.broker.state.testing.TestRuns;
 import io.keelmq.v1.log.LogCommand;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,7 +79,7 @@ class HeldMessagesTest {
     var outcome = script.at(5_000).outcome(Optional.empty(), TestCommands.advanceTime());
     assertTrue(outcome.effects().contains(new Effect.QueueGrew(later, 1, 1)));
     assertEquals(
-        List.of(new StoredRun(0, 1, id.logIndex(), 100, 10, time(5_000))),
+        List.of(TestRuns.plain(0, 1, id.logIndex(), 100, 10, time(5_000))),
         script.view.runs(later, 1, 0, 10));
     assertEquals(new HeldCounts(0, 0), script.view.heldCounts());
     assertEquals(OptionalLong.empty(), script.view.nextDueMillis());
@@ -136,8 +136,8 @@ class HeldMessagesTest {
     long index = script.state().applied().index();
     assertEquals(
         List.of(
-            new StoredRun(0, 1, id.logIndex(), 100, 10, time(50)),
-            new StoredRun(1, 3, index, 110, 30, time(50))),
+            TestRuns.plain(0, 1, id.logIndex(), 100, 10, time(50)),
+            TestRuns.plain(1, 3, index, 110, 30, time(50))),
         script.view.runs(later, 0, 0, 10));
   }
 
@@ -249,7 +249,7 @@ class HeldMessagesTest {
         new Reply.Stored(List.of(0), List.of(3L), false), script.at(200).apply(commit(id)));
 
     assertEquals(
-        new StoredRun(3, 1, id.logIndex(), 100, 10, time(200)),
+        TestRuns.plain(3, 1, id.logIndex(), 100, 10, time(200)),
         script.view.runs(deals, 0, 3, 1).get(0));
     assertEquals(new Reply.Stored(List.of(0), List.of(3L), true), script.at(300).apply(commit(id)));
     expectRejected(Rejection.TRANSACTION_DECIDED, script.apply(rollback(id)));
@@ -417,7 +417,7 @@ class HeldMessagesTest {
             new HeldRun(
                 first,
                 0,
-                new StoredRun(-1, 1, first.logIndex(), 100, 10, time(0)),
+                TestRuns.plain(-1, 1, first.logIndex(), 100, 10, time(0)),
                 false,
                 time(900),
                 0,
@@ -425,7 +425,7 @@ class HeldMessagesTest {
             new HeldRun(
                 second,
                 1,
-                new StoredRun(-1, 1, second.logIndex(), 300, 10, time(0)),
+                TestRuns.plain(-1, 1, second.logIndex(), 300, 10, time(0)),
                 false,
                 time(50),
                 0,

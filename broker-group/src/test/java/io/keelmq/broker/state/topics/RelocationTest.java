@@ -21,6 +21,7 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.StateScript.FedCommand;
 import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.broker.state.testing.TestRuns;
 import io.keelmq.v1.log.RelocatedBody;
 import io.keelmq.v1.log.RunKey;
 import java.util.ArrayList;
@@ -139,7 +140,7 @@ class RelocationTest {
             new FedCommand(Optional.empty(), TestCommands.placedRelocation(List.of(body))),
             new FedCommand(Optional.empty(), batch("p", 2, run("kept", 0, 1, 110)))));
 
-    assertEquals(new StoredRun(0, 2, index, 100, 20, script.nowMillis()), stored("kept", 0));
+    assertEquals(TestRuns.plain(0, 2, index, 100, 20, script.nowMillis()), stored("kept", 0));
   }
 
   @Test

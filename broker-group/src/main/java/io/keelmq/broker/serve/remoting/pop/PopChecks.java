@@ -52,7 +52,7 @@ final class PopChecks {
 
   static Optional<RpcError> settlement(SettlePoppedRequest request) {
     if (!KINDS.containsKey(request.getKind())) {
-      return Optional.of(RpcError.invalid(request.getKind() + ": expected ACK, NACK or RELEASE"));
+      return RpcError.badArgument(request.getKind() + ": expected ACK, NACK or RELEASE");
     }
     return names(request.getConsumerGroup(), request.getTopic())
         .or(() -> range("number of handles", request.getReceiptHandlesCount(), 1, MAX_MESSAGES))
@@ -61,8 +61,8 @@ final class PopChecks {
 
   private static Optional<RpcError> names(String consumerGroup, String topic) {
     if (BrokerNames.groupOfRetries(topic).isPresent()) {
-      return Optional.of(
-          RpcError.invalid("a retry topic cannot be popped: retries come with their own topic"));
+      return RpcError.badArgument(
+          "a retry topic cannot be popped: retries come with their own topic");
     }
     return RequestChecks.consumerGroup(consumerGroup).or(() -> RequestChecks.topic(topic));
   }
@@ -78,8 +78,7 @@ final class PopChecks {
   private static Optional<RpcError> range(String name, long value, long least, long most) {
     return value >= least && value <= most
         ? Optional.empty()
-        : Optional.of(
-            RpcError.invalid(
-                "the %s is %d: expected %d to %d".formatted(name, value, least, most)));
+        : RpcError.badArgument(
+            "the %s is %d: expected %d to %d".formatted(name, value, least, most));
   }
 }

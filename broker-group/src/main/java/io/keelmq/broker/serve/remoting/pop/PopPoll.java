@@ -89,10 +89,9 @@ record PopPoll(PoppedGroup group, PopRequest request, MessageFilter filter)
     Optional<StateRecords.ConsumerGroup> found =
         group.context().replica().state().caching().consumerGroup(name);
     if (found.isEmpty()) {
-      return Optional.of(
-          new RpcError(
-              Code.CONSUMER_GROUP_NOT_FOUND,
-              "consumer group " + name + " does not exist: run mqadmin setConsumeMode"));
+      return RpcError.failedCheck(
+          Code.CONSUMER_GROUP_NOT_FOUND,
+          "consumer group " + name + " does not exist: run mqadmin setConsumeMode");
     }
     return found.filter(its -> its.settings().fifo()).map(its -> ConsumeModes.fifoRefusal(name));
   }

@@ -20,18 +20,16 @@ public final class CallerChecks {
 
   public static Optional<Status> clientId(String clientId) {
     if (clientId.isBlank()) {
-      return Optional.of(
-          Statuses.of(
-              Code.CLIENT_ID_REQUIRED,
-              "the metadata has no x-mq-client-id: expected one, the same for all calls of a"
-                  + " client"));
+      return Statuses.failedCheck(
+          Code.CLIENT_ID_REQUIRED,
+          "the metadata has no x-mq-client-id: expected one, the same for all calls of a"
+              + " client");
     }
     int bytes = clientId.getBytes(StandardCharsets.UTF_8).length;
     return bytes > Limits.MAX_CLIENT_ID
-        ? Optional.of(
-            Statuses.of(
-                Code.BAD_REQUEST,
-                "x-mq-client-id has " + bytes + " bytes, at most " + Limits.MAX_CLIENT_ID))
+        ? Statuses.failedCheck(
+            Code.BAD_REQUEST,
+            "x-mq-client-id has " + bytes + " bytes, at most " + Limits.MAX_CLIENT_ID)
         : Optional.empty();
   }
 }

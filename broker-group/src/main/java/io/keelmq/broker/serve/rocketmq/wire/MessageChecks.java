@@ -1,11 +1,13 @@
 package io.keelmq.broker.serve.rocketmq.wire;
 
+import static io.keelmq.broker.serve.rocketmq.wire.Statuses.failedCheck;
 import static io.keelmq.common.MessageLimits.MAX_BODY_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_MESSAGE_GROUP_BYTES;
 import static io.keelmq.common.MessageLimits.MAX_ORIGIN_BYTES;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.Timestamp;
+import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.TopicType;
@@ -56,7 +58,7 @@ public final class MessageChecks {
   private static Optional<Status> messageId(SystemProperties system) {
     int bytes = bytes(system.getMessageId());
     return system.getMessageId().isBlank() || bytes > Limits.MAX_MESSAGE_ID
-        ? refuse(
+        ? failedCheck(
             Code.ILLEGAL_MESSAGE_ID,
             "message_id has "
                 + bytes
@@ -69,10 +71,10 @@ public final class MessageChecks {
   private static Optional<Status> body(Message message) {
     int bytes = message.getBody().size();
     if (bytes == 0) {
-      return refuse(Code.MESSAGE_BODY_EMPTY, "the body is empty: expected a byte or more");
+      return failedCheck(Code.MESSAGE_BODY_EMPTY, "the body is empty: expected a byte or more");
     }
     return bytes > MAX_BODY_BYTES
-        ? refuse(
+        ? failedCheck(
             Code.MESSAGE_BODY_TOO_LARGE,
             "the body has "
                 + Sizes.beyond(bytes, MAX_BODY_BYTES)
@@ -88,14 +90,15 @@ public final class MessageChecks {
       return FINE;
     }
     return tag.isBlank() || tag.indexOf('|') >= 0 || hasControl(tag)
-        ? refuse(Code.ILLEGAL_MESSAGE_TAG, "the tag is blank, or has a '|' or control character")
+        ? failedCheck(
+            Code.ILLEGAL_MESSAGE_TAG, "the tag is blank, or has a '|' or control character")
         : FINE;
   }
 
   private static Optional<Status> keys(SystemProperties system) {
     for (String key : keysOf(system)) {
       if (key.isBlank() || hasControl(key)) {
-        return refuse(Code.ILLEGAL_MESSAGE_KEY, "a key is blank or has a control character");
+        return failedCheck(Code.ILLEGAL_MESSAGE_KEY, "a key is blank or has a control character");
       }
     }
     return FINE;
@@ -110,7 +113,7 @@ public final class MessageChecks {
   private static Optional<Status> properties(Message message) {
     SystemProperties system = message.getSystemProperties();
     if (message.getUserPropertiesCount() > MAX_PROPERTIES) {
-      return refuse(
+      return failedCheck(
           Code.MESSAGE_PROPERTIES_TOO_LARGE,
           message.getUserPropertiesCount()
               + " user properties, at most "
@@ -128,15 +131,15 @@ public final class MessageChecks {
           || ReservedNames.isReserved(key)
           || hasControl(key)
           || hasControl(property.getValue())) {
-        return refuse(
+        return failedCheck(
             Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
             "property \""
-                + ResourceChecks.shown(key)
+                + RequestChecks.shown(key)
                 + "\" is empty, reserved, or has a control character in name or value");
       }
     }
     if (bytes > MAX_PROPERTIES_BYTES) {
-      return refuse(
+      return failedCheck(
           Code.MESSAGE_PROPERTIES_TOO_LARGE,
           "properties, tag and keys take "
               + bytes
@@ -146,7 +149,7 @@ public final class MessageChecks {
     }
     int metadataBytes = bytes(system.getBornHost()) + bytes(system.getTraceContext());
     return metadataBytes > MAX_ORIGIN_BYTES
-        ? refuse(
+        ? failedCheck(
             Code.MESSAGE_PROPERTIES_TOO_LARGE,
             "born_host and trace_context take "
                 + metadataBytes
@@ -163,7 +166,7 @@ public final class MessageChecks {
     String group = system.getMessageGroup();
     int bytes = bytes(group);
     return group.isBlank() || bytes > MAX_MESSAGE_GROUP_BYTES || hasControl(group)
-        ? refuse(
+        ? failedCheck(
             Code.ILLEGAL_MESSAGE_GROUP,
             "message_group has "
                 + bytes
@@ -178,17 +181,17 @@ public final class MessageChecks {
       return FINE;
     }
     if (!Names.isLiteName(system.getLiteTopic())) {
-      return refuse(
+      return failedCheck(
           Code.ILLEGAL_LITE_TOPIC,
           "lite topic \"%s\": expected 1 to %d letters, digits, - and _"
               .formatted(
-                  ResourceChecks.shown(system.getLiteTopic()), MessageLimits.MAX_LITE_NAME_BYTES));
+                  RequestChecks.shown(system.getLiteTopic()), MessageLimits.MAX_LITE_NAME_BYTES));
     }
     return system.hasMessageGroup()
             || system.hasDeliveryTimestamp()
             || system.hasPriority()
             || system.getMessageType() == MessageType.TRANSACTION
-        ? refuse(
+        ? failedCheck(
             Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,
             "a message with a lite topic cannot have a message group, delay, priority or transaction")
         : FINE;
@@ -206,7 +209,7 @@ public final class MessageChecks {
     return absurd
             || aheadSeconds > maxDelayMillis / 1_000 + 1
             || Times.millis(at) - nowMillis > maxDelayMillis
-        ? refuse(
+        ? failedCheck(
             Code.ILLEGAL_DELIVERY_TIME,
             "delivery in "
                 + ahead(Times.millis(at) - nowMillis, maxDelayMillis)
@@ -230,7 +233,7 @@ public final class MessageChecks {
             && (after.getSeconds() < MAX_RECOVERY_SECONDS
                 || (after.getSeconds() == MAX_RECOVERY_SECONDS && after.getNanos() == 0))
         ? FINE
-        : refuse(
+        : failedCheck(
             Code.BAD_REQUEST,
             "orphaned_transaction_recovery_duration of "
                 + Durations.exact(java.time.Duration.ofMillis(Times.millis(after)))
@@ -241,7 +244,7 @@ public final class MessageChecks {
 
   private static Optional<Status> priority(SystemProperties system) {
     return system.getPriority() < 0
-        ? refuse(Code.BAD_REQUEST, "priority " + system.getPriority() + ": expected 0 or more")
+        ? failedCheck(Code.BAD_REQUEST, "priority " + system.getPriority() + ": expected 0 or more")
         : FINE;
   }
 
@@ -286,9 +289,5 @@ public final class MessageChecks {
       }
     }
     return false;
-  }
-
-  private static Optional<Status> refuse(Code code, String message) {
-    return Optional.of(Statuses.of(code, message));
   }
 }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.rocketmq.wire;
 
+import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.rocketmq.v2.Code;
@@ -30,17 +31,16 @@ public final class ResourceChecks {
   public static Optional<Status> topic(Resource resource) {
     String name = resource.getName();
     if (!ResourceNames.isTopic(name)) {
-      return Optional.of(
-          Statuses.of(
-              Code.ILLEGAL_TOPIC,
-              "\"" + shown(name) + "\" is not a topic name: expected " + ResourceNames.TOPIC_RULE));
+      return Statuses.failedCheck(
+          Code.ILLEGAL_TOPIC,
+          "\"%s\" is not a topic name: expected %s"
+              .formatted(RequestChecks.shown(name), ResourceNames.TOPIC_RULE));
     }
     // In a namespace, the name means another topic.
     return resource.getResourceNamespace().isEmpty()
             && (SYSTEM_TOPICS.contains(name)
                 || name.toLowerCase(Locale.ROOT).startsWith("rmq_sys_"))
-        ? Optional.of(
-            Statuses.of(Code.ILLEGAL_TOPIC, name + " is a topic name that RocketMQ reserves"))
+        ? Statuses.failedCheck(Code.ILLEGAL_TOPIC, name + " is a topic name that RocketMQ reserves")
         : Optional.empty();
   }
 
@@ -48,23 +48,14 @@ public final class ResourceChecks {
     String name = resource.getName();
     return ResourceNames.isConsumerGroup(name)
         ? Optional.empty()
-        : Optional.of(
-            Statuses.of(
-                Code.ILLEGAL_CONSUMER_GROUP,
-                "\""
-                    + shown(name)
-                    + "\" is not a consumer group name: expected "
-                    + ResourceNames.CONSUMER_GROUP_RULE));
+        : Statuses.failedCheck(
+            Code.ILLEGAL_CONSUMER_GROUP,
+            "\"%s\" is not a consumer group name: expected %s"
+                .formatted(RequestChecks.shown(name), ResourceNames.CONSUMER_GROUP_RULE));
   }
 
   /** Whether the name is invalid for a consumer group. */
   public static boolean isUnknowable(String group) {
     return !Names.isConsumerGroup(group);
-  }
-
-  /** A part of the input for use in messages: enough to recognize it, but of limited length. */
-  public static String shown(String text) {
-    String part = text.length() > 140 ? text.substring(0, 140) + "..." : text;
-    return part.replaceAll("\\p{Cntrl}", "?");
   }
 }

@@ -6,6 +6,7 @@ import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Status;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** The statuses in responses. Stateless. */
 public final class Statuses {
@@ -21,6 +22,11 @@ public final class Statuses {
         .setCode(code)
         .setMessage(message.endsWith(name) ? message : message + name)
         .build();
+  }
+
+  /** The result of a check that has failed. */
+  public static Optional<Status> failedCheck(Code code, String message) {
+    return Optional.of(of(code, message));
   }
 
   /** Has the words of RocketMQ's proxy, for which applications look. */
