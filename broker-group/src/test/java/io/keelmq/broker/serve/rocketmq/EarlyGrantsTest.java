@@ -10,8 +10,6 @@ import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.testing.TestCommands;
-import io.keelmq.rocketmq.v2.AckMessageEntry;
-import io.keelmq.rocketmq.v2.AckMessageRequest;
 import io.keelmq.rocketmq.v2.FilterExpression;
 import io.keelmq.rocketmq.v2.FilterType;
 import io.keelmq.rocketmq.v2.Message;
@@ -245,13 +243,7 @@ class EarlyGrantsTest {
 
     sdk.put("x-mq-language", language)
         .asyncCalls()
-        .ackMessage(
-            AckMessageRequest.newBuilder()
-                .setGroup(TestSdk.resource("g"))
-                .setTopic(TestSdk.resource("t"))
-                .addEntries(AckMessageEntry.newBuilder().setReceiptHandle(handle))
-                .build(),
-            new Discarded<>());
+        .ackMessage(TestSdk.ackRequest("g", "t", handle), new Discarded<>());
 
     cluster.runUntil(() -> cluster.group.queued() == 1);
     assertEquals(waiting, cluster.group.queuedThatMayWait());

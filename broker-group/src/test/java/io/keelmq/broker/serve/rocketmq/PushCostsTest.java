@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.common.Observers;
-import io.keelmq.rocketmq.v2.AckMessageEntry;
-import io.keelmq.rocketmq.v2.AckMessageRequest;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Message;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
@@ -144,11 +142,7 @@ class PushCostsTest {
       codes.add(code);
       sdk.asyncCalls()
           .ackMessage(
-              AckMessageRequest.newBuilder()
-                  .setGroup(TestSdk.resource("g"))
-                  .setTopic(TestSdk.resource("t"))
-                  .addEntries(AckMessageEntry.newBuilder().setReceiptHandle(handle))
-                  .build(),
+              TestSdk.ackRequest("g", "t", handle),
               Observers.of(
                   answer -> code.complete(answer.getStatus().getCode()),
                   code::completeExceptionally));

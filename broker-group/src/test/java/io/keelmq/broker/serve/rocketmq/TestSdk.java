@@ -182,12 +182,16 @@ final class TestSdk {
   }
 
   AckMessageResponse ack(String group, String topic, String... handles) {
+    return calls().ackMessage(ackRequest(group, topic, handles));
+  }
+
+  static AckMessageRequest ackRequest(String group, String topic, String... handles) {
     var request =
         AckMessageRequest.newBuilder().setGroup(resource(group)).setTopic(resource(topic));
     for (String handle : handles) {
       request.addEntries(AckMessageEntry.newBuilder().setReceiptHandle(handle));
     }
-    return calls().ackMessage(request.build());
+    return request.build();
   }
 
   ChangeInvisibleDurationResponse change(String group, String topic, String handle, long millis) {
