@@ -14,18 +14,21 @@ import io.keelmq.bench.load.Sends;
 import io.keelmq.client.ConsumedMessage;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.ReadMessage;
+import io.keelmq.common.HostPort;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.local.ScratchCluster;
 import io.keelmq.route.RouteTable;
 import io.keelmq.server.AllocatedBytes;
 import io.keelmq.testing.Progress;
+import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.StreamsGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.function.IntConsumer;
 import java.util.function.ToIntFunction;
@@ -58,12 +61,16 @@ class AllocationTest {
   private static final Cost READ = new Cost(560, 1_290);
   private static final Cost RECEIVE = new Cost(1_200, 1_590);
 
+  /** For one Remoting request to the leader. The client is that of the tests. */
+  private static final Cost REMOTING_SEND = new Cost(18_100, 3_250);
+
   /**
-   * For one call of {@code Streams.Send} to the leader, which is also the way of RocketMQ's
-   * clients. Its share of an entry varies, so this figure has a wider margin.
+   * For one call of {@code Streams.Send} to the leader. Its share of an entry varies, so this
+   * figure has a wider margin.
    */
   private static final Cost SINGLE_SEND = new Cost(41_000, 11_000);
 
+  private static final int SEND_MESSAGE = 10;
   private static final int SINGLE_SENDS_IN_FLIGHT = 250;
   private static final int TOLERANCE_BYTES = 700;
   private static final int MESSAGES = 2_000;
@@ -102,6 +109,11 @@ class AllocationTest {
   }
 
   @Test
+  void sendingWithRemoting() {
+    assertWithin(REMOTING_SEND, round -> sendWithRemoting());
+  }
+
+  @Test
   void reading() {
     assertWithin(READ, round -> read(ReadMessage::bodySize));
   }
@@ -133,13 +145,29 @@ class AllocationTest {
     new Sends(topic, BODY, MESSAGES).fill(client, MESSAGES);
   }
 
+  private String leaderAddress() {
+    return RouteTable.leaderOf(client.admin().clusterStatus().groups().get(0).route())
+        .orElseThrow()
+        .getClientAddress();
+  }
+
+  private void sendWithRemoting() {
+    Map<String, String> fields = Map.of("topic", "sent", "queueId", "0");
+    var requests = new ArrayList<Integer>();
+    try (var leader = RemotingTestClient.connect(HostPort.parse(leaderAddress()).port())) {
+      for (int i = 1; i <= MESSAGES; i++) {
+        requests.add(leader.send(SEND_MESSAGE, fields, BODY));
+        if (i % SINGLE_SENDS_IN_FLIGHT == 0) {
+          requests.forEach(request -> assertEquals(0, leader.response(request).code()));
+          requests.clear();
+        }
+      }
+    }
+  }
+
   private void sendSingleMessages(int round) {
-    String address =
-        RouteTable.leaderOf(client.admin().clusterStatus().groups().get(0).route())
-            .orElseThrow()
-            .getClientAddress();
     ManagedChannel leader =
-        Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
+        Grpc.newChannelBuilder(leaderAddress(), InsecureChannelCredentials.create()).build();
     var request = SendRequest.newBuilder().setClientId("single").setTopic("sent");
     request.getMessageBuilder().setBody(ByteString.copyFrom(BODY));
     var calls = new ArrayList<Future<?>>();
