@@ -104,23 +104,15 @@ class PlantedFaultsTest {
   private static Tampering grantsPassMessages() {
     return commands(
         LogCommand::hasGrantLeases,
-        grant ->
-            TestCommands.grantLeases(
-                grant.getGrantLeases().getConsumerGroup(),
-                grant.getGrantLeases().getTopic(),
-                grant.getGrantLeases().getQueue(),
-                grant.getGrantLeases().getGeneration(),
-                grant.getGrantLeases().getClientId(),
-                grant.getGrantLeases().getAttemptId(),
-                grant.getGrantLeases().getInvisibleMillis(),
-                grant.getGrantLeases().getGrantsList().stream()
-                    .map(
-                        each ->
-                            Commands.isFromCursor(each)
-                                ? TestCommands.fromCursor(
-                                    each.getFromOffset(), each.getToOffset(), List.of())
-                                : each)
-                    .toList()));
+        command -> {
+          var changed = command.toBuilder();
+          for (var grant : changed.getGrantLeasesBuilder().getGrantsBuilderList()) {
+            if (Commands.isFromCursor(grant.build())) {
+              grant.clearCandidates().clearWaits();
+            }
+          }
+          return changed.build();
+        });
   }
 
   private static Tampering forgetsMessageIds() {
