@@ -218,7 +218,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
   private RunHeader commandRun(SendRun run, List<byte[]> stored, int queue) {
     SendRequest send = run.request();
     List<byte[]> messages = run.serialized();
-    int storedBytes = bytesOf(stored);
+    int storedBytes = SendRun.delimitedBytes(stored);
     var header =
         Placings.of(context, send)
             .newRun()
@@ -226,17 +226,9 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
             .setQueue(send.hasQueue() ? send.getQueue() : queue)
             .setCount(messages.size())
             .setRecordBytes(storedBytes)
-            .setSavedBytes(bytesOf(messages) - storedBytes)
+            .setSavedBytes(SendRun.delimitedBytes(messages) - storedBytes)
             .addMessageIds(send.getMessage().getMessageId());
     return LiteRuns.named(context, header, run).build();
-  }
-
-  private static int bytesOf(List<byte[]> records) {
-    int bytes = 0;
-    for (int i = 0; i < records.size(); i++) {
-      bytes += CodedOutputStream.computeByteArraySizeNoTag(records.get(i));
-    }
-    return bytes;
   }
 
   /** In a run's records, each message follows its length. */

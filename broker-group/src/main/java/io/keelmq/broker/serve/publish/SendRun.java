@@ -189,13 +189,18 @@ public record SendRun(
     return serialized.size();
   }
 
-  /** The records of a run, in which each message follows its length. */
-  static ByteString delimited(List<byte[]> messages) {
+  /** The size of {@link #delimited}. */
+  static int delimitedBytes(List<byte[]> messages) {
     int bytes = 0;
     for (byte[] message : messages) {
       bytes += CodedOutputStream.computeByteArraySizeNoTag(message);
     }
-    var records = new byte[bytes];
+    return bytes;
+  }
+
+  /** The records of a run, in which each message follows its length. */
+  static ByteString delimited(List<byte[]> messages) {
+    var records = new byte[delimitedBytes(messages)];
     var out = CodedOutputStream.newInstance(records);
     try {
       for (byte[] message : messages) {
