@@ -56,6 +56,19 @@ class UnreachableBrokerTest extends ConsumerFixture {
   }
 
   @Test
+  void aStableAddressThatTheBrokersHoldIsNotUsed() {
+    BrokerGroupRoute.Builder route = group.route().toBuilder();
+    // It accepts connections, and serves no call of a broker.
+    String stable = group.nameServer.address();
+    route
+        .getReplicasBuilderList()
+        .forEach(replica -> replica.setStableAddress(stable).setHoldsStableAddress(true));
+    group.nameServer.say(route.build());
+
+    aNewClientSendsConsumesAndReads();
+  }
+
+  @Test
   void onlyTheStatusOfAllVotersAsksAbsentOnes() {
     BrokerGroupRoute.Builder route = withoutReports().toBuilder();
     route.addReplicas(group.route().getReplicas(0));

@@ -499,6 +499,7 @@ final class RegisteredBrokerGroup {
         .setRaftAddress(report.getRaftAddress())
         .setOpsAddress(report.getOpsAddress())
         .setStableAddress(report.getStableAddress())
+        .setHoldsStableAddress(report.getHoldsStableAddress())
         .setOuterAddress(report.getOuterAddress())
         .setReady(report.getReady() && !superseded)
         .setAppliedIndex(withAppliedIndex ? report.getAppliedIndex() : 0)

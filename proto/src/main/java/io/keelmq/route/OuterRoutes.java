@@ -34,9 +34,12 @@ public final class OuterRoutes {
     BrokerGroupRoute.Builder outer = group.toBuilder();
     for (ReplicaRoute.Builder replica : outer.getReplicasBuilderList()) {
       if (!replica.getOuterAddress().isEmpty()) {
-        replica.setStableAddress(replica.getOuterAddress());
+        replica.setStableAddress(replica.getOuterAddress()).clearHoldsStableAddress();
         if (replica.hasRemoting()) {
-          replica.getRemotingBuilder().setStableAddress(replica.getOuterAddress());
+          replica
+              .getRemotingBuilder()
+              .setStableAddress(replica.getOuterAddress())
+              .clearVacatesStableAddress();
         }
       }
     }

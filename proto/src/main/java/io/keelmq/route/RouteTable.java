@@ -219,6 +219,13 @@ public final class RouteTable {
         : Optional.empty();
   }
 
+  /** The stable address, unless the brokers hold it themselves. */
+  public static Optional<String> loadBalancerOf(BrokerGroupRoute group) {
+    return stableAddressOf(group)
+        .filter(
+            any -> group.getReplicasList().stream().noneMatch(ReplicaRoute::getHoldsStableAddress));
+  }
+
   /** A group with a cluster id and no replicas is unavailable, not new. */
   public static boolean isInitialized(BrokerGroupRoute group) {
     if (group.getReplicasCount() == 0) {

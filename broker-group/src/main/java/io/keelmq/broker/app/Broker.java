@@ -105,6 +105,7 @@ final class Broker {
   private boolean isOpsOpen;
 
   private volatile Optional<MemoryGuard> guard = Optional.empty();
+  private volatile Optional<StableAddressParts> stable = Optional.empty();
   private volatile boolean isAbrupt;
 
   Broker(
@@ -142,7 +143,7 @@ final class Broker {
             this::showRepair);
     this.drain = new RemotingDrain(options.remoting(), scheduler);
     this.ops = new OpsServer(options.opsListen(), metrics, this::health, this::readiness);
-    ops.balanceBy(this::standing);
+    ops.balanceBy(this::standing, () -> stable.filter(StableAddressParts::canHold).isPresent());
   }
 
   /**
@@ -271,6 +272,10 @@ final class Broker {
     var tools = new OperatorTools(options, security, servers, rocketmq, groups::now);
     RemotingParts remoting = createRemoting(security, routes, servers, tools);
     servers.hostsWith(groups);
+    stable =
+        options
+            .stableListen()
+            .map(it -> new StableAddressParts(it, options, groups, servers, routes));
     return new Serving(security, securityService, access, routes, servers, remoting, tools);
   }
 
@@ -341,10 +346,18 @@ final class Broker {
   private void planShutdown(Serving serving, Background background) {
     // It must not give a group back to this broker.
     step("stop balancing leaders", LEAVE_WITHIN, background.balancer()::close);
+    step(
+        "stop claiming leadership",
+        LEAVE_WITHIN,
+        () -> stable.ifPresent(StableAddressParts::stopClaiming));
     step("stop deleting removed replicas", LEAVE_WITHIN, background.removed()::close);
     step("let Remoting clients leave", options.remoting().drain(), () -> drain(serving.routes()));
     // Then leadership, of all groups at once, while their replicas can still answer.
     step("transfer leadership", LEAVE_WITHIN, () -> groups.sideBySide(HostedReplica::leave));
+    step(
+        "leave the stable address",
+        LEAVE_WITHIN,
+        () -> stable.ifPresent(StableAddressParts::stopListening));
     step(
         "deregister from the name servers",
         LEAVE_WITHIN.multipliedBy(2),
@@ -357,6 +370,7 @@ final class Broker {
           serving.securityService().stop();
           serving.remoting().leave();
           serving.servers().stop(STOP_CALLS_WITHIN);
+          stable.ifPresent(StableAddressParts::release);
         });
     step("stop the Remoting handlers", LEAVE_WITHIN, serving.remoting()::close);
     step("stop updating users", LEAVE_WITHIN, serving.access()::close);
@@ -406,6 +420,7 @@ final class Broker {
   }
 
   private void startBackground(Background background, GrpcServers servers) {
+    stable.ifPresent(StableAddressParts::start);
     background.lost().start();
     background.removed().start();
     if (options.balancesLeaders()) {
@@ -506,6 +521,9 @@ final class Broker {
   private OpsServer.Readiness readiness() {
     OpsServer.Readiness now = groups.readiness();
     String obstacle = obstacle();
+    if (obstacle.isEmpty() && now.ready()) {
+      obstacle = stable.map(StableAddressParts::obstacle).orElse("");
+    }
     return obstacle.isEmpty() ? now : new OpsServer.Readiness(false, now.role(), obstacle);
   }
 

@@ -30,6 +30,7 @@ import java.util.stream.Stream;
  * @param node the replica's name, one for each data folder
  * @param clientAdvertised the address to which clients and the other replicas connect
  * @param stableAddress leads to any broker, and replaces the brokers' addresses in routes
+ * @param stableListen where this broker also listens whenever its machine has that address
  * @param outerListener the ports for clients in another network
  * @param outerAdvertised the address that these clients get
  * @param raftAdvertised the address to which the other replicas of the group connect
@@ -54,6 +55,7 @@ record BrokerOptions(
     HostPort clientListen,
     HostPort clientAdvertised,
     Optional<HostPort> stableAddress,
+    Optional<HostPort> stableListen,
     OuterListener outerListener,
     Optional<HostPort> outerAdvertised,
     HostPort raftListen,
@@ -85,6 +87,7 @@ record BrokerOptions(
 
   private static final String SYNC_FSYNC = "fsync";
   private static final String SYNC_OS = "os";
+  private static final String STABLE_LISTEN = "client.stable.listen";
   private static final String ON = "on";
   private static final String OFF = "off";
 
@@ -107,6 +110,10 @@ record BrokerOptions(
               "",
               "Address of a load balancer in front of all brokers. Clients are then given"
                   + " only this address."),
+          Settings.key(
+              STABLE_LISTEN,
+              "",
+              "Address that the brokers hold in turn, the same on all of them. RocketMQ's clients are then given only this address."),
           Settings.key("outer.listen", "", "Second address, for clients in another network."),
           Settings.key(
               "outer.advertised",
@@ -228,6 +235,11 @@ record BrokerOptions(
     return options;
   }
 
+  /** Whether clients are given the address at which the brokers listen in turn. */
+  boolean holdsStableAddress() {
+    return stableListen.isPresent() && stableListen.equals(stableAddress);
+  }
+
   /** Otherwise sends would be refused before the first message is deleted. */
   private static void requireAbove(Settings settings, long trimBelow, long lowBelow, long size) {
     if (trimBelow <= lowBelow) {
@@ -246,7 +258,9 @@ record BrokerOptions(
     HostPort clientListen = settings.hostPort("client.listen");
     HostPort raftListen = settings.raftHostPort("raft.listen");
     HostPort opsListen = settings.hostPort("ops.listen");
-    Optional<HostPort> stable = RemotingOptions.stableAddress(settings, "client.stable.address");
+    Optional<HostPort> stableListen = stableListen(settings, clientListen);
+    Optional<HostPort> stable =
+        RemotingOptions.stableAddress(settings, "client.stable.address").or(() -> stableListen);
     Optional<HostPort> outerListen =
         OuterListener.address(
             settings,
@@ -258,7 +272,7 @@ record BrokerOptions(
     Optional<HostPort> outer =
         outerListen.map(
             listen -> advertised(settings, "outer.advertised", listen, settings::hostPort));
-    RemotingOptions remoting = RemotingOptions.of(settings, stable, outer);
+    RemotingOptions remoting = RemotingOptions.of(settings, stable, stableListen, outer);
     return new BrokerOptions(
         name(settings, "node"),
         name(settings, "broker.group"),
@@ -266,6 +280,7 @@ record BrokerOptions(
         clientListen,
         advertised(settings, "client.advertised", clientListen, settings::hostPort),
         stable,
+        stableListen,
         outerListen.map(remoting::outerListener).orElse(OuterListener.NONE),
         outer,
         raftListen,
@@ -297,6 +312,24 @@ record BrokerOptions(
         InspectOptions.of(settings),
         settings.oneOf("console", ON, OFF).equals(ON),
         settings.list());
+  }
+
+  private static Optional<HostPort> stableListen(Settings settings, HostPort own) {
+    Optional<HostPort> stable = RemotingOptions.stableAddress(settings, STABLE_LISTEN);
+    if (stable.filter(BrokerOptions::isWildcard).isPresent()) {
+      throw settings.bad(STABLE_LISTEN, "host:port that clients can reach");
+    }
+    if (stable
+        .filter(it -> it.equals(own) || (isWildcard(own) && it.port() == own.port()))
+        .isPresent()) {
+      throw settings.bad(
+          STABLE_LISTEN, "an address that client.listen=%s leaves free".formatted(own));
+    }
+    return stable;
+  }
+
+  private static boolean isWildcard(HostPort address) {
+    return address.host().equals("0.0.0.0") || address.host().equals("::");
   }
 
   private static StorageLimits storage(Settings settings) {
@@ -331,7 +364,7 @@ record BrokerOptions(
     if (settings.isSet(key)) {
       return read.apply(key);
     }
-    if (listen.host().equals("0.0.0.0") || listen.host().equals("::")) {
+    if (isWildcard(listen)) {
       throw settings.bad(
           key, "host:port that others can reach, because the broker listens on all interfaces");
     }

@@ -298,7 +298,14 @@ final class HostedReplica {
         new RegistryAgent(
             options.nameServers(),
             new ReplicaReports(
-                identity, open, open, isReported, options.remoting(), this::isWithdrawn),
+                identity,
+                open,
+                open,
+                isReported,
+                options.remoting(),
+                options.holdsStableAddress(),
+                this::isWithdrawn,
+                port.isStopping()),
             () -> ThreadLocalRandom.current().nextDouble(),
             naming(port.memberCalls()),
             process.scheduler(),
@@ -341,8 +348,11 @@ final class HostedReplica {
   }
 
   private boolean isWithdrawn() {
-    return port.isStopping().getAsBoolean()
-        || port.servers().groups().context(name).filter(own -> own.watch().isCutOff()).isPresent();
+    return port.isStopping().getAsBoolean() || isCutOff();
+  }
+
+  private boolean isCutOff() {
+    return port.servers().groups().context(name).filter(own -> own.watch().isCutOff()).isPresent();
   }
 
   private void step(String what, Duration within, Shutdown.Step step) {
@@ -535,7 +545,7 @@ final class HostedReplica {
     return replica
             .filter(open -> open.leadership().role() != Leadership.Role.UNINITIALIZED)
             .isPresent()
-        && !isWithdrawn();
+        && !isCutOff();
   }
 
   /** Memory outside the heap that the rows use. */

@@ -71,6 +71,27 @@ class BrokerOptionsTest {
   }
 
   @Test
+  void givesClientsTheAddressThatTheBrokersHoldUnlessALoadBalancerIsBeforeIt() {
+    BrokerOptions held = of(DISK, "client.stable.listen=10.0.0.100:8081");
+    BrokerOptions hidden =
+        of(DISK, "client.stable.listen=10.0.0.100:8081", "client.stable.address=mq:80");
+
+    assertEquals("10.0.0.100:8081", held.remoting().stableAddress().orElseThrow().toString());
+    assertTrue(held.holdsStableAddress() && !held.remoting().hidesClients());
+    assertEquals("mq:80", hidden.remoting().stableAddress().orElseThrow().toString());
+    assertTrue(!hidden.holdsStableAddress() && hidden.remoting().hidesClients());
+  }
+
+  @Test
+  void refusesAStableAddressAtWhichItCouldNeverListen() {
+    assertTrue(refusal(DISK, "client.stable.listen=0.0.0.0:80").contains("clients can reach"));
+    assertTrue(refusal(DISK, "client.stable.listen=127.0.0.1:8081").contains("leaves free"));
+    assertTrue(
+        refusal(DISK, "client.stable.listen=10.0.0.100:80", "client.listen=0.0.0.0:80")
+            .contains("leaves free"));
+  }
+
+  @Test
   void takesWhatIsMoreOnTheDiskItHas() {
     assertTrue(of(DISK, "disk.trim.free=6 %").retention().trimsForWantOfDisk());
     assertTrue(of(DISK, "disk.trim.free=6%").retention().trimsForWantOfDisk());

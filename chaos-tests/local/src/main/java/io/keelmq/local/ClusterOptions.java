@@ -84,6 +84,16 @@ public record ClusterOptions(
     return with(brokers, settings, jvmOptions, nodeJvmOptions, brokerMain);
   }
 
+  /**
+   * Lets the brokers hold a stable address, unless their release cannot. Call it after {@link
+   * #withBrokerSettings}.
+   */
+  public ClusterOptions withStableAddress() {
+    return distribution.hasBrokerSetting(NodeLauncher.STABLE_LISTEN)
+        ? withBrokerSettings(NodeLauncher.withStableAddress(brokerSettings))
+        : this;
+  }
+
   public ClusterOptions withBrokerJvm(List<String> options) {
     return with(brokers, brokerSettings, options, nodeJvmOptions, brokerMain);
   }

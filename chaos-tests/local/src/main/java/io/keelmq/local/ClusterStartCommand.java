@@ -122,7 +122,7 @@ final class ClusterStartCommand implements Callable<Integer> {
 
   /** RocketMQ's examples create no topics, and its dashboard needs each broker's port minus 2. */
   private Map<String, String> withDefaults(Ports plan) {
-    var all = new TreeMap<>(settings);
+    var all = new TreeMap<>(NodeLauncher.withStableAddress(settings));
     all.putIfAbsent("remoting.create.topics", "on");
     if (plan == Ports.fixed) {
       all.putIfAbsent("remoting.port", NodeLauncher.PORT);
@@ -139,9 +139,11 @@ final class ClusterStartCommand implements Callable<Integer> {
       int first = new PortPlan.Offset(portOffset).place(1, 1).get(0).clientPort();
       requireSame("first port by --port-offset", first, cluster.nodes().get(0).clientPort());
     }
+    // An earlier release has created its clusters with fewer defaults.
+    var stored = cluster.brokerSettings().entrySet();
     if (!settings.isEmpty()
-        && !List.of(settings, withDefaults(Ports.fixed), withDefaults(Ports.free))
-            .contains(cluster.brokerSettings())) {
+        && !(stored.containsAll(settings.entrySet())
+            && withDefaults(Ports.fixed).entrySet().containsAll(stored))) {
       throw otherCluster("--set " + settings, cluster.brokerSettings().toString());
     }
     return cluster;

@@ -138,4 +138,13 @@ public record Distribution(Path home) {
             + "; run `mvn -DskipTests package` in the checkout, or set KEELMQ_HOME to the folder"
             + " of a distribution");
   }
+
+  /** Whether the brokers of this release have a setting. */
+  boolean hasBrokerSetting(String key) {
+    try {
+      return Files.readString(home.resolve("conf/broker.properties")).contains("#" + key + "=");
+    } catch (IOException e) {
+      throw new ClusterFailure("cannot read the settings of " + home + ": " + e, e);
+    }
+  }
 }

@@ -43,6 +43,11 @@ public record NodeLauncher(
   /** As the value of a setting, it stands for each broker's {@link PortPlan#remotingPort}. */
   static final String PORT = "{port}";
 
+  /** In the value of a setting, it stands for the {@link PortPlan#stablePort}. */
+  private static final String STABLE_PORT = "{stable}";
+
+  static final String STABLE_LISTEN = "client.stable.listen";
+
   private static final int MAX_TAIL_BYTES = 64 * 1024;
 
   /**
@@ -130,8 +135,19 @@ public record NodeLauncher(
                 key,
                 value.equals(PORT)
                     ? Integer.toString(PortPlan.remotingPort(node, nodes))
-                    : value.replace(NODE, node.id())));
+                    : value
+                        .replace(NODE, node.id())
+                        .replace(STABLE_PORT, Integer.toString(PortPlan.stablePort(nodes)))));
     return settings;
+  }
+
+  /** Adds a stable address on this machine, unless the settings decide on one. */
+  static Map<String, String> withStableAddress(Map<String, String> brokerSettings) {
+    var all = new TreeMap<>(brokerSettings);
+    if (!all.containsKey("client.stable.address")) {
+      all.putIfAbsent(STABLE_LISTEN, Node.HOST + ":" + STABLE_PORT);
+    }
+    return all;
   }
 
   private static String listen(Node node, int port) {

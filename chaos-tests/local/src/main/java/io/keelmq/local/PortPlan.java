@@ -62,7 +62,8 @@ public sealed interface PortPlan {
 
     @Override
     public List<Node> place(int brokers, int nameServers) {
-      int needed = 1 + brokers * BROKER_PORTS + nameServers * NAME_SERVER_PORTS;
+      // The guard comes first, and the stable address last.
+      int needed = 2 + brokers * BROKER_PORTS + nameServers * NAME_SERVER_PORTS;
       if (needed > PortRuns.PORTS) {
         throw new ClusterFailure(
             ClusterFailure.Kind.USAGE,
@@ -131,6 +132,13 @@ public sealed interface PortPlan {
    */
   static int remotingPort(Node broker, List<Node> nodes) {
     return 11_930 + 3 * number(broker) + offset(nodes);
+  }
+
+  /**
+   * The port of the stable address: the last one of a {@link Free} run, and unused in the others.
+   */
+  static int stablePort(List<Node> nodes) {
+    return nodes.get(0).clientPort() + PortRuns.PORTS - 2;
   }
 
   /** Whether a server accepts a connection at this address. */

@@ -27,10 +27,10 @@ class ContenderTest {
             2,
             1,
             Optional.of(80),
-            "leader",
+            true,
             true),
         Contender.parse(
-            "keelmq-sdk,name=slow,jvm=-Da=b,jvm=-Xmx1g,client-jvm=-Xint,set=log.sync=os,groups=3,sync-ms=2,round-trip-ms=1,standby-ms=80,stable=leader,secure=on"));
+            "keelmq-sdk,name=slow,jvm=-Da=b,jvm=-Xmx1g,client-jvm=-Xint,set=log.sync=os,groups=3,sync-ms=2,round-trip-ms=1,standby-ms=80,stable=follower,secure=on"));
   }
 
   @Test

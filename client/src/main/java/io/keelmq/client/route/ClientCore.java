@@ -179,7 +179,7 @@ public final class ClientCore {
     routes
         .table()
         .groups()
-        .forEach(group -> RouteTable.stableAddressOf(group).ifPresent(wanted::add));
+        .forEach(group -> RouteTable.loadBalancerOf(group).ifPresent(wanted::add));
     channels.forgetAllBut(wanted);
     loop.schedule(this::sweepChannels, CHANNEL_SWEEP_MILLIS);
   }

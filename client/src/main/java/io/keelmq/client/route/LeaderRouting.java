@@ -16,8 +16,8 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * Chooses the replica to call: the leader if it is known and has not just failed, otherwise a ready
  * replica, which forwards, otherwise any, and last a voter that does not report to the name
- * servers. A silent replica is called only if all are silent. A group's stable address replaces
- * that choice, unless no connection to it can be opened. Owned by the loop.
+ * servers. A silent replica is called only if all are silent. A group's load balancer replaces that
+ * choice, unless no connection to it can be opened. Owned by the loop.
  */
 public final class LeaderRouting {
 
@@ -65,7 +65,7 @@ public final class LeaderRouting {
     }
     BrokerGroupRoute route = found.get();
     String leader = leaderNode(route);
-    Optional<String> stable = RouteTable.stableAddressOf(route);
+    Optional<String> stable = RouteTable.loadBalancerOf(route);
     if (stable.isPresent()
         && RouteTable.isInitialized(route)
         && channels.mayConnect(stable.get())) {

@@ -59,6 +59,7 @@ public final class OfferedBrokers {
   private final Map<String, Standing> standings = new HashMap<>();
   private final Set<String> leaders = new HashSet<>();
   private final boolean leaderFirst;
+  private final boolean avoidsStableAddress;
   private final int retryQueues;
 
   /**
@@ -82,6 +83,9 @@ public final class OfferedBrokers {
     leaders.removeIf(leader -> standings.get(leader) != Standing.READY);
     this.leaderFirst = offers.values().stream().allMatch(RemotingOffer::getLeaderFirst);
     this.retryQueues = mostQueues;
+    this.avoidsStableAddress =
+        offers.values().stream().anyMatch(RemotingOffer::getVacatesStableAddress)
+            && standings.values().stream().anyMatch(each -> each != Standing.WITHDRAWN);
   }
 
   /** The brokers for the clients of the listener that a connection has come through. */
@@ -106,6 +110,8 @@ public final class OfferedBrokers {
    *
    * <p>The first one leads a broker group, if possible. It cannot depend on the topic: a client has
    * one address for each name, which the route of any topic overwrites.
+   *
+   * <p>While a broker vacates the stable address, one other broker's own address takes its place.
    */
   public List<Broker> of(InetAddress caller) {
     List<Broker> brokers = ranked(caller);
@@ -116,7 +122,7 @@ public final class OfferedBrokers {
         break;
       }
     }
-    return List.copyOf(brokers);
+    return List.copyOf(avoidsStableAddress ? brokers.subList(0, 1) : brokers);
   }
 
   /**
@@ -124,7 +130,7 @@ public final class OfferedBrokers {
    * also while they disagree on the leader. Empty if routes have one name.
    */
   public Optional<Broker> anchorOf(InetAddress caller) {
-    return ranked(caller).stream().skip(1).findFirst();
+    return avoidsStableAddress ? Optional.empty() : ranked(caller).stream().skip(1).findFirst();
   }
 
   /** Whether routes prefer leaders. An election does not change this. */
@@ -140,7 +146,11 @@ public final class OfferedBrokers {
     var brokers = new ArrayList<Broker>();
     var targets = new HashSet<HostPort>();
     for (String address : ranked) {
-      var broker = new Broker(address, offers.get(address));
+      RemotingOffer offer = offers.get(address);
+      var broker =
+          new Broker(
+              address,
+              avoidsStableAddress ? offer.toBuilder().clearStableAddress().build() : offer);
       if (targets.add(broker.target())) {
         brokers.add(broker);
       }

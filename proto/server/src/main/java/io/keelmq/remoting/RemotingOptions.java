@@ -17,6 +17,7 @@ import java.util.TreeMap;
  *
  * @param cluster the name by which RocketMQ's tools know the cluster
  * @param stableAddress leads to any ready broker, and replaces the brokers' addresses in routes
+ * @param holdsStableAddress whether the brokers listen there themselves, without a load balancer
  * @param outerAddress replaces the broker's address for the clients of outer listeners
  * @param leaderFirst whether routes send clients to a leader, or spread them over all brokers
  * @param createsTopics whether a send creates its topic
@@ -33,6 +34,7 @@ public record RemotingOptions(
     boolean isOn,
     String cluster,
     Optional<HostPort> stableAddress,
+    boolean holdsStableAddress,
     Optional<HostPort> outerAddress,
     boolean leaderFirst,
     boolean createsTopics,
@@ -112,14 +114,18 @@ public record RemotingOptions(
    * @throws io.keelmq.common.ConfigurationException naming the key, what was expected and found
    */
   public static RemotingOptions of(Settings settings) {
-    return of(settings, Optional.empty(), Optional.empty());
+    return of(settings, Optional.empty(), Optional.empty(), Optional.empty());
   }
 
   /**
    * @param ofAllClients the stable address, unless Remoting clients have their own
+   * @param stableListen where the brokers listen in turn
    */
   public static RemotingOptions of(
-      Settings settings, Optional<HostPort> ofAllClients, Optional<HostPort> outerAddress) {
+      Settings settings,
+      Optional<HostPort> ofAllClients,
+      Optional<HostPort> stableListen,
+      Optional<HostPort> outerAddress) {
     String cluster = settings.string(CLUSTER);
     if (!ResourceNames.isTopic(BrokerNames.replyTopic(cluster))) {
       throw settings.bad(CLUSTER, "1 to 115 letters, digits, _ and -");
@@ -133,6 +139,7 @@ public record RemotingOptions(
         isOn(settings),
         cluster,
         address,
+        address.isPresent() && address.equals(stableListen),
         outerAddress,
         isOn(settings, LEADER_FIRST),
         isOn(settings, CREATE),
@@ -145,7 +152,7 @@ public record RemotingOptions(
         DelayLevels.of(settings));
   }
 
-  /** Reads a setting with the address of a load balancer. */
+  /** Reads a setting with a stable address. */
   public static Optional<HostPort> stableAddress(Settings settings, String key) {
     Optional<HostPort> address =
         settings.isSet(key) ? Optional.of(settings.hostPort(key)) : Optional.empty();
@@ -176,9 +183,20 @@ public record RemotingOptions(
         listen.host(), hasVipPort ? Set.of(outer, outer - VIP_DISTANCE) : Set.of(outer));
   }
 
+  /** The ports at which a broker listens for this port of a stable address. */
+  public List<Integer> stablePorts(int stable) {
+    return isOn && (hasVipPort || port != 0)
+        ? List.of(stable, stable - VIP_DISTANCE)
+        : List.of(stable);
+  }
+
+  public boolean hasLoadBalancer() {
+    return stableAddress.isPresent() && !holdsStableAddress;
+  }
+
   /** Whether brokers may see other IP addresses than those of the clients. */
   public boolean hidesClients() {
-    return stableAddress.isPresent() || outerAddress.isPresent();
+    return hasLoadBalancer() || outerAddress.isPresent();
   }
 
   /** What the routes of a caller name for the broker with this client address. */

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
@@ -83,7 +84,7 @@ public final class OpsServer implements AutoCloseable {
   private final Supplier<Readiness> readiness;
 
   private volatile Optional<Map.Entry<String, HttpHandler>> mounted = Optional.empty();
-  private volatile Optional<Supplier<Standing>> standing = Optional.empty();
+  private volatile Map<String, BooleanSupplier> checks = Map.of();
   private volatile PageCheck check = (path, authorization, from) -> true;
   private Optional<SSLContext> tls = Optional.empty();
   private HttpServer server;
@@ -125,9 +126,20 @@ public final class OpsServer implements AutoCloseable {
     server.start();
   }
 
-  /** Serves {@code /ready?for=leader} and {@code /ready?for=clients}. */
-  public void balanceBy(Supplier<Standing> current) {
-    standing = Optional.of(current);
+  /**
+   * Serves {@code /ready?for=leader}, {@code /ready?for=clients} and {@code /ready?for=address}.
+   *
+   * @param canHoldAddress whether this machine may have the stable address
+   */
+  public void balanceBy(Supplier<Standing> standing, BooleanSupplier canHoldAddress) {
+    checks =
+        Map.of(
+            "for=leader",
+            () -> standing.get() == Standing.LEADS,
+            "for=clients",
+            () -> standing.get() != Standing.WITHDRAWN,
+            "for=address",
+            canHoldAddress);
   }
 
   /**
@@ -254,11 +266,9 @@ public final class OpsServer implements AutoCloseable {
 
   /** For HAProxy, 404 means: bring no new connections, but keep those that are open. */
   private Optional<Integer> statusForBalancer(String query) {
-    return standing
-        .filter(current -> "for=leader".equals(query) || "for=clients".equals(query))
-        .map(Supplier::get)
-        .map(
-            now -> now == Standing.LEADS || (now == Standing.SERVES && query.equals("for=clients")))
+    return Optional.ofNullable(query)
+        .map(checks::get)
+        .map(BooleanSupplier::getAsBoolean)
         .map(isWanted -> isWanted ? 200 : 404);
   }
 

@@ -12,6 +12,9 @@ import io.keelmq.v1.ReplicaRoute;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -151,6 +154,26 @@ class OfferedBrokersTest {
 
     assertEquals(List.of("mq:80"), brokers(CALLERS.get(0), group));
     assertTrue(offered(group).canReplace("n1:8081"));
+  }
+
+  @Test
+  void anotherBrokerTakesThePlaceOfAStableAddressThatIsVacated() {
+    group
+        .getReplicasBuilderList()
+        .forEach(each -> each.getRemotingBuilder().setStableAddress("mq:80"));
+    group
+        .getReplicasBuilder(0)
+        .getRemotingBuilder()
+        .setWithdrawn(true)
+        .setVacatesStableAddress(true);
+
+    assertEquals(
+        Set.of(List.of("n2:8081"), List.of("n3:8081")),
+        CALLERS.stream().map(caller -> brokers(caller, group)).collect(Collectors.toSet()));
+    assertEquals(Optional.empty(), offered(group).anchorOf(CALLERS.get(0)));
+
+    group.getReplicasBuilderList().forEach(each -> each.getRemotingBuilder().setWithdrawn(true));
+    assertEquals(List.of("mq:80"), brokers(CALLERS.get(0), group));
   }
 
   @Test

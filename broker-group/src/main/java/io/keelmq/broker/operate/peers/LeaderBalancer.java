@@ -99,6 +99,23 @@ public final class LeaderBalancer {
     }
   }
 
+  /** Asks the leader in a route for a transfer, and returns the next leader. Blocks. */
+  static String transfer(Peers peers, BrokerGroupRoute group, String to) {
+    return Peers.await(
+            peers.call(
+                group.getBrokerGroup(),
+                address(group).orElseThrow(),
+                AdminGrpc.getTransferLeadershipMethod(),
+                TransferLeadershipRequest.newBuilder().setNode(to).build(),
+                TRANSFER_MILLIS))
+        .getLeaderNode();
+  }
+
+  /** Any member knows the leader. */
+  private static Optional<String> address(BrokerGroupRoute route) {
+    return RouteTable.leaderOf(route).map(ReplicaRoute::getClientAddress);
+  }
+
   private static void log(Transfer transfer) {
     LOG.info(
         "transferred leadership to balance the brokers, group={} from={} to={}",
@@ -159,23 +176,11 @@ public final class LeaderBalancer {
           : now;
     }
 
-    /** Any member knows the leader. */
-    private static Optional<String> address(BrokerGroupRoute route) {
-      return RouteTable.leaderOf(route).map(ReplicaRoute::getClientAddress);
-    }
-
     @Override
     public String transfer(Transfer transfer) {
-      BrokerGroupRoute route = table.group(transfer.group()).orElseThrow();
       String leader =
-          Peers.await(
-                  peers.call(
-                      transfer.group(),
-                      address(route).orElseThrow(),
-                      AdminGrpc.getTransferLeadershipMethod(),
-                      TransferLeadershipRequest.newBuilder().setNode(transfer.to()).build(),
-                      TRANSFER_MILLIS))
-              .getLeaderNode();
+          LeaderBalancer.transfer(
+              peers, table.group(transfer.group()).orElseThrow(), transfer.to());
       leaders.put(transfer.group(), leader);
       return leader;
     }

@@ -22,6 +22,7 @@ import java.util.function.BooleanSupplier;
  * The reports of this replica to the name servers. Thread-safe: it keeps no state.
  *
  * @param present see {@link ReplicaFacts#isPresent}
+ * @param holdsStableAddress whether the brokers listen at the stable address themselves
  * @param withdrawn whether Remoting clients should use other brokers
  */
 public record ReplicaReports(
@@ -30,7 +31,9 @@ public record ReplicaReports(
     ReplicaControl control,
     BooleanSupplier present,
     RemotingOptions remoting,
-    BooleanSupplier withdrawn)
+    boolean holdsStableAddress,
+    BooleanSupplier withdrawn,
+    BooleanSupplier stopping)
     implements ReplicaFacts {
 
   @Override
@@ -55,6 +58,7 @@ public record ReplicaReports(
             .setRaftAddress(identity.raftAddress())
             .setOpsAddress(identity.opsAddress())
             .setStableAddress(identity.stableAddress().map(HostPort::toString).orElse(""))
+            .setHoldsStableAddress(holdsStableAddress)
             .setOuterAddress(identity.outerAddress().map(HostPort::toString).orElse(""))
             .setReady(status.ready())
             .setAppliedIndex(status.appliedIndex())
@@ -79,6 +83,7 @@ public record ReplicaReports(
               .setLeaderFirst(remoting.leaderFirst())
               .setCreatesTopics(remoting.createsTopics())
               .setWithdrawn(withdrawn.getAsBoolean())
+              .setVacatesStableAddress(remoting.holdsStableAddress() && stopping.getAsBoolean())
               .setBrokerGroups(groups.names().size()));
     }
     // Read the version before the topics. If the topics are newer than the reported version, the

@@ -152,11 +152,14 @@ public final class GrpcServers {
   private final Set<String> streamingMethods = ConcurrentHashMap.newKeySet();
   private final List<Server> remotingServers = new ArrayList<>();
   private final RequestGate gate;
+  private final ClientConnections connections;
   private final AtomicBoolean stopped = new AtomicBoolean();
   private BiPredicate<String, Metadata> stickyCalls = (method, headers) -> false;
   private Optional<RemotingPort> remoting = Optional.empty();
   private RemotingOptions remotingOptions = RemotingOptions.DEFAULTS;
   private OuterListener outer = OuterListener.NONE;
+  private Optional<StableListener> stable = Optional.empty();
+  private Optional<SharedSockets> sharedSockets = Optional.empty();
   private Server server;
 
   /**
@@ -194,6 +197,7 @@ public final class GrpcServers {
     this.readers = scheduler.pool("keelmq-read", PortContext.READ_THREADS, Integer.MAX_VALUE);
     this.port = new PortContext(scheduler, timing, memory);
     this.gate = requestGate(streamingMethods::contains);
+    this.connections = new ClientConnections(port.nanoClock());
     this.channels = LeaderForwarder.channels(security.memberCalls(), scheduler);
     this.forwarder =
         new LeaderForwarder(security.memberCalls(), network.apply(channels::to), channels::close);
@@ -254,6 +258,29 @@ public final class GrpcServers {
   /** Opens further ports. Must be called before {@link #start}. */
   public void listenOn(OuterListener listener) {
     outer = listener;
+  }
+
+  /**
+   * Serves a stable address too. The caller polls the listener, after {@link #start}.
+   *
+   * @param ports that of the address first
+   */
+  public StableListener listenInTurn(HostPort address, List<Integer> ports) {
+    var sockets = new SharedSockets();
+    sharedSockets = Optional.of(sockets);
+    StableListener.Servers atHost =
+        (host, isPreferred) -> {
+          NettyServerBuilder builder = builderAt(new InetSocketAddress(host, ports.get(0)));
+          ports.stream()
+              .skip(1)
+              .forEach(it -> builder.addListenAddress(new InetSocketAddress(host, it)));
+          return build(sockets.share(builder, host, isPreferred));
+        };
+    stable =
+        Optional.of(
+            new StableListener(
+                address, atHost, lost -> remoting.ifPresent(its -> its.closeAt(lost))));
+    return stable.orElseThrow();
   }
 
   /** Sets what HostGroup does. Must be called before the first {@link #serve}. */
@@ -319,7 +346,8 @@ public final class GrpcServers {
    */
   public int start() throws IOException {
     remoting.ifPresent(its -> its.listensOn(outer));
-    server = newServer();
+    port.batches().onRelease(gate::memoryFreed);
+    server = build(outer.addTo(builderAt(new InetSocketAddress(listen.host(), listen.port()))));
     try {
       server.start();
     } catch (IOException e) {
@@ -373,39 +401,36 @@ public final class GrpcServers {
     }
   }
 
-  /** Configures the socket of the client port. There is no other place that does. */
-  private Server newServer() {
+  private NettyServerBuilder builderAt(InetSocketAddress address) {
+    return NettyServerBuilder.forAddress(address, connections.watch(gate.guard(credentials())));
+  }
 
-    port.batches().onRelease(gate::memoryFreed);
-    var connections = new ClientConnections(port.nanoClock());
-    NettyServerBuilder builder =
-        NettyServerBuilder.forAddress(
-                new InetSocketAddress(listen.host(), listen.port()),
-                connections.watch(gate.guard(credentials())))
-            // Handlers only check requests and queue work. A separate executor would halve the
-            // throughput.
-            .directExecutor()
-            .maxInboundMessageSize(MAX_INBOUND_BYTES)
-            .maxInboundMetadataSize(MAX_METADATA_BYTES)
-            .flowControlWindow(RequestGate.FIRST_WINDOW_BYTES)
-            .addStreamTracerFactory(gate.tracer())
-            .addStreamTracerFactory(
-                connections.tracer(
-                    (method, headers) ->
-                        stickyCalls.test(method, headers)
-                            && !LeaderForwarder.isFromBroker(headers)))
-            .maxConcurrentCallsPerConnection(port.clientLimits().scaled(MAX_CALLS_PER_CONNECTION))
-            .handshakeTimeout(TlsOrPlaintext.GREETING_WITHIN.toMillis(), TimeUnit.MILLISECONDS)
-            .permitKeepAliveTime(PINGS_PERMITTED_EVERY.toMillis(), TimeUnit.MILLISECONDS)
-            .permitKeepAliveWithoutCalls(true)
-            // Closes connections whose other end has disappeared silently.
-            .keepAliveTime(KEEP_ALIVE_EVERY.toMillis(), TimeUnit.MILLISECONDS)
-            .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-            .addService(health.getHealthService())
-            .addService(ProtoReflectionServiceV1.newInstance())
-            .addService(ChannelzService.newInstance(CHANNELZ_PAGE));
+  /** Configures the connections of clients. There is no other place that does. */
+  private Server build(NettyServerBuilder builder) {
+    builder
+        // Handlers only check requests and queue work. A separate executor would halve the
+        // throughput.
+        .directExecutor()
+        .maxInboundMessageSize(MAX_INBOUND_BYTES)
+        .maxInboundMetadataSize(MAX_METADATA_BYTES)
+        .flowControlWindow(RequestGate.FIRST_WINDOW_BYTES)
+        .addStreamTracerFactory(gate.tracer())
+        .addStreamTracerFactory(
+            connections.tracer(
+                (method, headers) ->
+                    stickyCalls.test(method, headers) && !LeaderForwarder.isFromBroker(headers)))
+        .maxConcurrentCallsPerConnection(port.clientLimits().scaled(MAX_CALLS_PER_CONNECTION))
+        .handshakeTimeout(TlsOrPlaintext.GREETING_WITHIN.toMillis(), TimeUnit.MILLISECONDS)
+        .permitKeepAliveTime(PINGS_PERMITTED_EVERY.toMillis(), TimeUnit.MILLISECONDS)
+        .permitKeepAliveWithoutCalls(true)
+        // Closes connections whose other end has disappeared silently.
+        .keepAliveTime(KEEP_ALIVE_EVERY.toMillis(), TimeUnit.MILLISECONDS)
+        .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .addService(health.getHealthService())
+        .addService(ProtoReflectionServiceV1.newInstance())
+        .addService(ChannelzService.newInstance(CHANNELZ_PAGE));
     // Applies to every service, including those added below.
-    outer.addTo(builder).intercept(security.callCheck());
+    builder.intercept(security.callCheck());
     List<ServerServiceDefinition> ofGroups = services.definitions();
     ofGroups.forEach(builder::addService);
     ofBroker.forEach(builder::addService);
@@ -482,14 +507,19 @@ public final class GrpcServers {
     for (Server further : remotingServers) {
       further.shutdownNow().awaitTermination(deadline.toMillis(), TimeUnit.MILLISECONDS);
     }
+    var all = new ArrayList<>(stable.map(StableListener::close).orElse(List.of()));
     if (server != null) {
-      server.shutdown();
-      if (!server.awaitTermination(deadline.toMillis(), TimeUnit.MILLISECONDS)) {
+      all.add(server.shutdown());
+    }
+    long endNanos = port.nanoClock().getAsLong() + deadline.toNanos();
+    for (Server each : all) {
+      if (!each.awaitTermination(endNanos - port.nanoClock().getAsLong(), TimeUnit.NANOSECONDS)) {
         LOG.info("calls still open after {} are cancelled", deadline);
-        server.shutdownNow();
-        server.awaitTermination(deadline.toMillis(), TimeUnit.MILLISECONDS);
+        all.forEach(Server::shutdownNow);
+        each.awaitTermination(deadline.toMillis(), TimeUnit.MILLISECONDS);
       }
     }
+    sharedSockets.ifPresent(SharedSockets::close);
     forwarder.close();
     port.close();
     readers.shutdownNow();

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Keeps a stopping broker in service until its Remoting clients have left. They ask for routes
  * every 30 s, and nothing makes them ask earlier.
  *
- * <p>Behind a stable address the route does not change, and clients stay. There the broker closes
+ * <p>Behind a load balancer the route does not change, and clients stay. There the broker closes
  * each connection at a moment without calls. Thread-safe.
  */
 public final class RemotingDrain {
@@ -121,7 +121,7 @@ public final class RemotingDrain {
     if (now - begunNanos >= options.drain().toNanos() || hopelessPolls >= HOPELESS_POLLS) {
       return false;
     }
-    if (options.stableAddress().isPresent() && now - begunNanos >= BALANCER_LAG.toNanos()) {
+    if (options.hasLoadBalancer() && now - begunNanos >= BALANCER_LAG.toNanos()) {
       connections.forEach(
           (connection, calls) -> {
             if (calls.open.get() == 0 && now - calls.endedNanos >= QUIET.toNanos()) {

@@ -47,7 +47,14 @@ class ReplicaReportsTest {
             Optional.empty());
     reports =
         new ReplicaReports(
-            identity, replica, replica, () -> true, RemotingOptions.DEFAULTS, () -> false);
+            identity,
+            replica,
+            replica,
+            () -> true,
+            RemotingOptions.DEFAULTS,
+            false,
+            () -> false,
+            () -> false);
   }
 
   private List<String> voters() {

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * @param syncMillis added to each sync of the log
  * @param roundTripMillis added to each round trip between replicas
  * @param standbyMillis adds a standby with this round trip
- * @param stable the broker that routes name as the stable address: "leader", "follower" or empty
+ * @param isThroughFollower whether routes name a follower as the stable address
  * @param isSecure whether it has users and TLS
  */
 public record Contender(
@@ -35,7 +35,7 @@ public record Contender(
     int syncMillis,
     int roundTripMillis,
     Optional<Integer> standbyMillis,
-    String stable,
+    boolean isThroughFollower,
     boolean isSecure) {
 
   public enum Kind {
@@ -93,7 +93,7 @@ public record Contender(
       Pattern.compile("name=\\w[\\w.-]*|(client-)?jvm=.+|set=[^=]+=.*");
   private static final Pattern KEELMQ_OPTION =
       Pattern.compile(
-          "home=.+|groups=[1-9]\\d{0,2}|stable=(leader|follower)|(sync|round-trip|standby)-ms=\\d{1,3}");
+          "home=.+|groups=[1-9]\\d{0,2}|stable=follower|(sync|round-trip|standby)-ms=\\d{1,3}");
 
   static Contender parse(String text) {
     return parse(List.of(text.split(",", -1)));
@@ -126,7 +126,7 @@ public record Contender(
         Integer.parseInt(last(words, "sync-ms=").orElse("0")),
         Integer.parseInt(last(words, "round-trip-ms=").orElse("0")),
         last(words, "standby-ms=").map(Integer::valueOf),
-        last(words, "stable=").orElse(""),
+        words.contains("stable=follower"),
         words.contains(SECURE));
   }
 

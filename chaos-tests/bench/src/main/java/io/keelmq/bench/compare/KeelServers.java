@@ -46,11 +46,11 @@ final class KeelServers implements Servers {
   void start() {
     Node first = cluster.brokers().get(0);
     for (Node broker : cluster.brokers()) {
-      var settings = new HashMap<>(common);
+      var settings = new HashMap<>(cluster.brokerSettings());
       if (contender.roundTripMillis() > 0) {
         settings.put("raft.advertised", relay(broker, contender.roundTripMillis()));
       }
-      if (!contender.stable().isEmpty()) {
+      if (contender.isThroughFollower()) {
         settings.put("client.stable.address", first.client().toString());
       }
       cluster.install(broker, new Release(distribution, settings));
@@ -62,12 +62,7 @@ final class KeelServers implements Servers {
           return bed;
         });
     contender.standbyMillis().ifPresent(this::addStandby);
-    leader =
-        switch (contender.stable()) {
-          case "leader" -> first;
-          case "follower" -> cluster.brokers().get(1);
-          default -> cluster.leader();
-        };
+    leader = contender.isThroughFollower() ? cluster.brokers().get(1) : cluster.leader();
   }
 
   @Override
@@ -116,7 +111,7 @@ final class KeelServers implements Servers {
   private void addStandby(int millis) {
     Node standby = cluster.addNode();
     String raft = relay(standby, millis);
-    var settings = new HashMap<>(common);
+    var settings = new HashMap<>(cluster.brokerSettings());
     settings.put("raft.advertised", raft);
     cluster.install(standby, new Release(distribution, settings));
     cluster.startNode(standby);

@@ -55,7 +55,7 @@ public final class Demo implements Callable<Integer> {
     DemoText text = DemoText.ofThisJdk(lines);
     say("text: %s, %,d lines", text.source(), text.lines());
     Path folder = Files.createTempDirectory("keelmq-demo-");
-    var options = ClusterOptions.onFreePorts(folder, Seed.fresh());
+    var options = ClusterOptions.onFreePorts(folder, Seed.fresh()).withStableAddress();
     LocalCluster cluster = LocalCluster.create(options, new ClientBootstrap());
     var guard = ExitHook.killing(cluster, () -> ClusterFolder.delete(folder));
     boolean held = false;

@@ -9,6 +9,7 @@ import io.keelmq.remoting.FrameService;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.OuterListener;
 import io.keelmq.server.RateLimitedLog;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -123,6 +124,13 @@ public final class RemotingPort {
   /** Resets the open connections, so that their clients connect again. */
   public void closeAll() {
     connections.forEach(SocketConnection::close);
+  }
+
+  /** Resets the connections to an IP address that this machine has lost. */
+  public void closeAt(InetAddress lost) {
+    connections.stream()
+        .filter(it -> it.cameThrough(lost))
+        .forEach(it -> it.reset("its address has moved"));
   }
 
   /**

@@ -19,7 +19,9 @@ import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,6 +87,7 @@ final class SocketConnection implements Connection {
   private final RemotingPort port;
   private final Channel channel;
   private final InetSocketAddress remote;
+  private final SocketAddress local;
   private final boolean isOuter;
   private final Optional<SSLSession> tls;
   private final FrameReader reader;
@@ -105,8 +108,8 @@ final class SocketConnection implements Connection {
     this.port = port;
     this.channel = channel;
     this.remote = (InetSocketAddress) channel.remoteAddress();
-    this.isOuter =
-        channel.localAddress() instanceof InetSocketAddress local && port.isOuter(local.getPort());
+    this.local = channel.localAddress();
+    this.isOuter = local instanceof InetSocketAddress own && port.isOuter(own.getPort());
     this.tls =
         Optional.ofNullable(channel.pipeline().get(SslHandler.class))
             .map(handler -> handler.engine().getSession());
@@ -234,6 +237,10 @@ final class SocketConnection implements Connection {
 
   boolean awaitClosed(Duration within) throws InterruptedException {
     return channel.closeFuture().await(within.toMillis());
+  }
+
+  boolean cameThrough(InetAddress host) {
+    return local instanceof InetSocketAddress own && own.getAddress().equals(host);
   }
 
   long unsentBytes() {
