@@ -64,4 +64,8 @@ public record Frame(
   public boolean isFromJava() {
     return language.equals("JAVA");
   }
+
+  public boolean isFromGo() {
+    return language.equals("GO");
+  }
 }

@@ -169,7 +169,7 @@ final class Offsets {
   private static boolean isOneway(Frame commit) {
     return commit.kind() == Frame.Kind.ONEWAY
         || commit.language().equals("CPP")
-        || commit.language().equals("GO");
+        || commit.isFromGo();
   }
 
   private boolean mayBePush(Connection connection, ClientKind client, QueueSession session) {

@@ -159,6 +159,7 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     ConsumedQueue at = ConsumedQueue.of(request);
     QueueSession session = Sessions.of(request.connection()).at(at);
     ClientKind client = client(request);
+    members.checkPull(request, at.group(), at.topic(), at.queue());
     long offset = offsets.checkCommit(request, client, session);
     CompletableFuture<Void> marked = retries.committed(request.connection(), at, offset);
     CompletionStage<Answer> set = offsets.set(request, client, session, offset);

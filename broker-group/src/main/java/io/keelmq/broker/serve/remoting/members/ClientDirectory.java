@@ -6,6 +6,7 @@ import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Permit;
 import io.keelmq.remoting.RemotingException;
+import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.rocketmq.NameScope;
 import java.time.Duration;
@@ -59,6 +60,12 @@ public interface ClientDirectory {
    * @param offset from which it reads
    */
   void pulled(Connection connection, String group, String topic, int queue, long offset);
+
+  /**
+   * Called before {@link #committed}. If the client's pull of this queue waits at a dead
+   * connection, and the client would not notice that, it is made to pull again. Cheap otherwise.
+   */
+  void checkPull(Request commit, String group, String topic, int queue);
 
   /** Notes an offset that a client commits, changed or not, for {@code keelmq doctor}. Cheap. */
   void committed(Connection connection, String group, String topic, int queue, long offset);

@@ -7,6 +7,7 @@ import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.ClientsAnswer;
 import io.keelmq.v1.ClientsCall;
 import io.keelmq.v1.FindClientsRequest;
@@ -218,13 +219,16 @@ final class ClientRequests {
     for (String group : groups) {
       for (Session session : local.ofConsumerGroup(group)) {
         session.announced.ifPresent(
-            announced ->
-                session.connection.sendOneway(
-                    RequestCode.MEMBERS_CHANGED,
-                    Map.of("consumerGroup", announced.scope().clientGroup(group)),
-                    ByteString.EMPTY));
+            announced -> rebalance(session.connection, announced.scope(), group));
       }
     }
+  }
+
+  static void rebalance(Connection connection, NameScope scope, String group) {
+    connection.sendOneway(
+        RequestCode.MEMBERS_CHANGED,
+        Map.of("consumerGroup", scope.clientGroup(group)),
+        ByteString.EMPTY);
   }
 
   private static ClientsCall.Builder call(

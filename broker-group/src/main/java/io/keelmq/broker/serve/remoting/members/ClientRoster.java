@@ -360,7 +360,8 @@ final class ClientRoster {
           found
               .addConnectionsBuilder()
               .setBroker(each.broker())
-              .setConnection(bare(each.connection()).addConsumers(each.consumer()));
+              .setConnection(
+                  bare(each.connection()).setQuiet(each.isQuiet()).addConsumers(each.consumer()));
         }
       }
       case TOPIC ->

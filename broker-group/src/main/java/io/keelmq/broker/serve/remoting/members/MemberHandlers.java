@@ -40,6 +40,7 @@ record MemberHandlers(
     LocalClients local,
     Reporter reporter,
     MissingTopics missing,
+    StuckPulls stuckPulls,
     HeartbeatChecks checks,
     Function<ListMemberIdsRequest, CompletableFuture<MemberIds>> leader,
     ClientDirectory.LeaveListener leaving,
@@ -58,6 +59,7 @@ record MemberHandlers(
     Announced announced = announced(request, session.host);
     Optional<Announced> before = session.announced;
     local.heartbeat(request.connection(), announced);
+    stuckPulls.heartbeat(request.connection(), announced);
     announced
         .consumers()
         .forEach(
@@ -180,6 +182,10 @@ record MemberHandlers(
               ResponseCode.NO_GROUP,
               "consumer group %.300s: expected %s"
                   .formatted(group, ResourceNames.CONSUMER_GROUP_RULE)));
+    }
+    if (stuckPulls.mustDropQueues(connection, group)) {
+      return CompletableFuture.completedFuture(
+          list(MemberIds.getDefaultInstance(), Optional.empty()));
     }
     Session session = local.session(connection);
     Optional<Member> asker = session.member(group);

@@ -43,6 +43,11 @@ record Presence(
             Collectors.toMap(ReportedSubscription::getTopic, Presence::filter, (one, same) -> one));
   }
 
+  boolean pulls(String topic, int queue) {
+    return consumer.getSubscriptionsList().stream()
+        .anyMatch(its -> its.getTopic().equals(topic) && its.getPulledQueuesList().contains(queue));
+  }
+
   private static FilterText filter(ReportedSubscription of) {
     return new FilterText(of.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG, of.getFilter());
   }

@@ -87,6 +87,12 @@ final class QueueUse {
     use.committedNanos = nowNanos;
   }
 
+  /** False if the client has neither pulled a queue here nor made progress in it. */
+  synchronized boolean mayPull(String group, String topic, int queue) {
+    Use use = queues(group, topic).get(queue);
+    return use == null ? hasGaps : use.isPulled || use.pulledOffset != NONE;
+  }
+
   /** Null if the queue is not noted. */
   private Use use(String group, String topic, int queue) {
     Use known = queues(group, topic).get(queue);

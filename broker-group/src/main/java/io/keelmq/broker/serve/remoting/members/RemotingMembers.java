@@ -16,6 +16,7 @@ import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Handlers;
 import io.keelmq.remoting.Permit;
+import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.ClientReport;
@@ -63,6 +64,7 @@ public final class RemotingMembers implements ClientDirectory {
   private final LocalClients local;
   private final RosterLeader leader;
   private final ClientRequests requests;
+  private final StuckPulls stuckPulls;
   private final PullFilters filters;
   private final RecentCalls<String, Cohorts> recentCohorts;
   private final MissingTopics missing;
@@ -88,6 +90,8 @@ public final class RemotingMembers implements ClientDirectory {
             events);
     this.leader = new RosterLeader(context, problemAge, events);
     this.requests = new ClientRequests(local, this::find, this::deliver);
+    this.stuckPulls =
+        new StuckPulls(context.address().toString(), local, this::find, context.port()::callLater);
     this.filters =
         new PullFilters(
             group -> context.port().completeAfter(consumers(group), List.of(), FILTERS_MILLIS),
@@ -102,6 +106,7 @@ public final class RemotingMembers implements ClientDirectory {
             local,
             reporter,
             missing,
+            stuckPulls,
             new HeartbeatChecks(this::exists, this::unusedSettings, this::find),
             question ->
                 memberIds(question)
@@ -160,6 +165,11 @@ public final class RemotingMembers implements ClientDirectory {
   @Override
   public void pulled(Connection connection, String group, String topic, int queue, long offset) {
     local.session(connection).queues.pulled(group, topic, queue, offset, context.port().now());
+  }
+
+  @Override
+  public void checkPull(Request commit, String group, String topic, int queue) {
+    stuckPulls.check(commit, group, topic, queue);
   }
 
   @Override

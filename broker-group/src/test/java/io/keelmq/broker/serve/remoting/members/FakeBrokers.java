@@ -20,6 +20,7 @@ import io.keelmq.v1.TopicType;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,10 @@ final class FakeBrokers {
 
   final Traps traps =
       new Traps(topic -> Optional.of(TopicLayout.whole(topic, TopicType.NORMAL, 2, "g0")), AGE);
+
+  /** The test runs them. */
+  final ArrayDeque<Runnable> timers = new ArrayDeque<>();
+
   final Map<String, Broker> brokers = new TreeMap<>();
   final Broker one = new Broker("one");
   final Broker two = new Broker("two");
@@ -57,6 +62,7 @@ final class FakeBrokers {
     final ClientLimits limits = new ClientLimits(MemoryBudget.standard());
     final Reporter reporter;
     final LocalClients local;
+    final StuckPulls stuckPulls;
     final MemberHandlers handlers;
     final ClientRequests requests;
     boolean isDead;
@@ -66,11 +72,18 @@ final class FakeBrokers {
       local =
           new LocalClients(
               () -> nanos, () -> Instant.EPOCH.plusNanos(nanos), AGE, limits, reporter, this);
+      stuckPulls =
+          new StuckPulls(
+              name,
+              local,
+              request -> lead(() -> roster.find(request)),
+              (task, millis) -> timers.add(task));
       handlers =
           new MemberHandlers(
               local,
               reporter,
               new MissingTopics(topic -> true),
+              stuckPulls,
               new HeartbeatChecks(
                   topic -> !topic.equals("missing"),
                   group -> completedFuture(Optional.empty()),
@@ -127,6 +140,7 @@ final class FakeBrokers {
     final List<String> producerGroups = new ArrayList<>();
     final List<String> ignored = new ArrayList<>();
     String user = "";
+    String language = "JAVA";
     String group = GROUP;
     String model = "CLUSTERING";
     String type = Session.PUSH;
@@ -196,6 +210,15 @@ final class FakeBrokers {
       return RemotingJson.parse(askForMembers().body()).texts("consumerIdList");
     }
 
+    void pull(String topic, int queue) {
+      session().queues.pulled(GROUP, topic, queue, 0, 0);
+    }
+
+    void commit(String topic, int queue) {
+      Request commit = request(RequestCode.SET_OFFSET, Map.of(), ByteString.EMPTY);
+      broker.stuckPulls.check(commit, GROUP, topic, queue);
+    }
+
     Session session() {
       return broker.local.session(connection);
     }
@@ -206,7 +229,7 @@ final class FakeBrokers {
               Frame.Encoding.JSON,
               Frame.Kind.REQUEST,
               code.number(),
-              "JAVA",
+              language,
               409,
               1,
               "",

@@ -1,0 +1,184 @@
+package io.keelmq.broker.serve.remoting.members;
+
+import io.keelmq.broker.serve.remoting.members.Session.Announced;
+import io.keelmq.remoting.Connection;
+import io.keelmq.remoting.Request;
+import io.keelmq.rocketmq.NameScope;
+import io.keelmq.v1.FindClientsRequest;
+import io.keelmq.v1.FoundClients;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
+
+/**
+ * Makes Go's push consumers give up pulls that wait at a dead connection, which they would keep for
+ * 33 s. Such a consumer still commits its queues every 5 s, and so connects again. If neither that
+ * connection nor one to another live broker pulls a committed queue, the client is asked to
+ * rebalance, and gets empty lists of members until it has dropped the queues. Its next rebalance
+ * takes them again, with new pulls. Thread-safe.
+ */
+final class StuckPulls {
+  /** A client asks either broker of its route for a list, so it may take several rebalances. */
+  static final int MAX_NOTICES = 10;
+
+  static final long NOTICE_EVERY_MILLIS = 200;
+
+  /** For each connection. Further topics wait for the next commit. */
+  private static final int MAX_TOPICS = 256;
+
+  private record Topic(String group, String name) {}
+
+  /** The repairs of one connection. Guarded by itself. */
+  private static final class Repairs {
+    /** The topics whose queues the client has not dropped yet, each with one of these queues. */
+    final Map<Topic, Integer> stuck = new HashMap<>();
+
+    /** The groups with a repair, and whether it has come to the empty lists. */
+    final Map<String, Boolean> groups = new HashMap<>();
+
+    boolean isStuck(String group) {
+      return stuck.keySet().stream().anyMatch(topic -> topic.group().equals(group));
+    }
+  }
+
+  private final String broker;
+  private final LocalClients local;
+  private final Function<FindClientsRequest, CompletableFuture<FoundClients>> roster;
+  private final ObjLongConsumer<Runnable> later;
+
+  /**
+   * @param broker this broker's client address
+   * @param later runs a task after some milliseconds
+   */
+  StuckPulls(
+      String broker,
+      LocalClients local,
+      Function<FindClientsRequest, CompletableFuture<FoundClients>> roster,
+      ObjLongConsumer<Runnable> later) {
+    this.broker = broker;
+    this.local = local;
+    this.roster = roster;
+    this.later = later;
+  }
+
+  private static Repairs of(Connection connection) {
+    return connection.attachment(Repairs.class, Repairs::new);
+  }
+
+  /** See {@link ClientDirectory#checkPull}. */
+  void check(Request commit, String group, String topic, int queue) {
+    if (!commit.frame().isFromGo()) {
+      return;
+    }
+    Session session = local.session(commit.connection());
+    if (session.queues.mayPull(group, topic, queue)
+        || !session.member(group).map(Member::isPush).orElse(true)) {
+      return;
+    }
+    Repairs repairs = of(session.connection);
+    synchronized (repairs) {
+      if (repairs.stuck.size() >= MAX_TOPICS) {
+        return;
+      }
+      repairs.stuck.put(new Topic(group, topic), queue);
+      if (repairs.groups.putIfAbsent(group, false) != null) {
+        return;
+      }
+    }
+    var unused =
+        roster
+            .apply(FindClientsRequest.newBuilder().setConsumerGroup(group).build())
+            .whenComplete(
+                (found, failure) -> {
+                  // Without a leader, the client could not take its queues again.
+                  keepStuck(session, group, Optional.ofNullable(found).map(GroupMembers::of));
+                  step(session, commit.scope(), group, 0);
+                });
+  }
+
+  private void keepStuck(Session session, String group, Optional<GroupMembers> members) {
+    Repairs repairs = of(session.connection);
+    synchronized (repairs) {
+      repairs
+          .stuck
+          .entrySet()
+          .removeIf(
+              each ->
+                  each.getKey().group().equals(group)
+                      && (members.isEmpty()
+                          || members.get().presences.stream()
+                              .filter(presence -> isElsewhere(session, presence))
+                              .anyMatch(
+                                  presence ->
+                                      presence.pulls(each.getKey().name(), each.getValue()))));
+    }
+  }
+
+  /** Before its heartbeat, a connection may be that of any member on its host. */
+  private boolean isElsewhere(Session session, Presence presence) {
+    return !presence.broker().equals(broker)
+        && !presence.isQuiet()
+        && session
+            .announced
+            .map(announced -> announced.client().id().equals(presence.clientId()))
+            .orElseGet(() -> presence.connection().getHost().equals(session.host));
+  }
+
+  /** The notice that follows the last empty list makes the client take its queues again. */
+  private void step(Session session, NameScope scope, String group, int notices) {
+    Repairs repairs = of(session.connection);
+    boolean continues;
+    synchronized (repairs) {
+      continues = notices < MAX_NOTICES && repairs.isStuck(group);
+      if (continues) {
+        repairs.groups.put(group, true);
+      } else {
+        repairs.groups.remove(group);
+        repairs.stuck.keySet().removeIf(topic -> topic.group().equals(group));
+      }
+    }
+    if (continues || notices > 0) {
+      ClientRequests.rebalance(session.connection, scope, group);
+    }
+    if (continues) {
+      later.accept(() -> step(session, scope, group, notices + 1), NOTICE_EVERY_MILLIS);
+    }
+  }
+
+  /** Whether the client is to get an empty list of a group's members. */
+  boolean mustDropQueues(Connection connection, String group) {
+    Repairs repairs = of(connection);
+    synchronized (repairs) {
+      return repairs.groups.getOrDefault(group, false) && repairs.isStuck(group);
+    }
+  }
+
+  /**
+   * When the queues of a topic change, the client sets the version of that subscription to the
+   * time, and sends a heartbeat. So the highest version shows whose queues it has just dropped.
+   */
+  void heartbeat(Connection connection, Announced announced) {
+    Repairs repairs = of(connection);
+    synchronized (repairs) {
+      if (repairs.stuck.isEmpty()) {
+        return;
+      }
+      var byVersion = new TreeMap<Long, Topic>();
+      announced
+          .consumers()
+          .forEach(
+              (group, member) ->
+                  member
+                      .subscriptions()
+                      .forEach(
+                          (topic, its) -> byVersion.put(its.version(), new Topic(group, topic))));
+      if (!byVersion.isEmpty()) {
+        repairs.stuck.remove(byVersion.lastEntry().getValue());
+      }
+    }
+  }
+}

@@ -1,0 +1,133 @@
+package io.keelmq.broker.serve.remoting.members;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.keelmq.broker.serve.remoting.members.FakeBrokers.Peer;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A Go consumer has pulled at broker one, and comes to broker two. */
+class StuckPullsTest {
+  private final FakeBrokers cluster = new FakeBrokers();
+  private final Peer before = peer(cluster.one, "go");
+  private final Peer after = peer(cluster.two, "go");
+
+  private static Peer peer(FakeBrokers.Broker broker, String clientId) {
+    var peer = new Peer(broker, clientId, "127.0.0.1");
+    peer.language = "GO";
+    peer.version = 2;
+    peer.filters.put("t", "*");
+    return peer;
+  }
+
+  @BeforeEach
+  void pullAtTheFirstBroker() {
+    before.beat().pull("t", 0);
+    cluster.pass(1);
+  }
+
+  private void killTheFirstBroker() {
+    cluster.one.isDead = true;
+    cluster.pass((int) ClientRoster.SILENT.toSeconds());
+  }
+
+  private void runTimers() {
+    while (!cluster.timers.isEmpty()) {
+      cluster.timers.remove().run();
+    }
+  }
+
+  private void assertLeftAlone() {
+    assertEquals(List.of(), after.connection.notices);
+    assertEquals(List.of("go"), after.members());
+  }
+
+  @Test
+  void emptiesTheListUntilTheClientHasDroppedItsQueues() {
+    killTheFirstBroker();
+
+    after.commit("t", 0);
+    assertEquals(1, after.connection.notices.size());
+    assertEquals(List.of(), after.members());
+    after.beat();
+    after.connection.notices.clear();
+    runTimers();
+
+    assertEquals(1, after.connection.notices.size());
+    assertEquals(List.of("go"), after.members());
+  }
+
+  @Test
+  void waitsForEachTopic() {
+    killTheFirstBroker();
+
+    after.commit("t", 0);
+    after.commit("%RETRY%" + FakeBrokers.GROUP, 0);
+    after.beat();
+
+    assertEquals(List.of(), after.members());
+  }
+
+  @Test
+  void givesUpOnAClientThatDoesNotRebalance() {
+    killTheFirstBroker();
+
+    after.commit("t", 0);
+    runTimers();
+
+    assertEquals(StuckPulls.MAX_NOTICES + 1, after.connection.notices.size());
+    assertEquals(List.of("go"), after.members());
+  }
+
+  @Test
+  void anotherMemberThatHasTakenTheQueueDoesNotHideTheStuckPull() {
+    killTheFirstBroker();
+    peer(cluster.two, "other").beat().pull("t", 0);
+    cluster.pass(1);
+
+    after.commit("t", 0);
+
+    assertEquals(List.of(), after.members());
+  }
+
+  @Test
+  void leavesAPullAtALiveBrokerAlone() {
+    after.commit("t", 0);
+
+    assertLeftAlone();
+  }
+
+  @Test
+  void leavesAPullOnThisConnectionAlone() {
+    killTheFirstBroker();
+
+    after.pull("t", 0);
+    after.commit("t", 0);
+
+    assertLeftAlone();
+  }
+
+  @Test
+  void leavesOtherLanguagesAlone() {
+    killTheFirstBroker();
+    after.language = "JAVA";
+
+    after.commit("t", 0);
+
+    assertLeftAlone();
+  }
+
+  @Test
+  void waitsForTheNextCommitWhileThereIsNoLeader() {
+    killTheFirstBroker();
+    cluster.hasLeader = false;
+
+    after.commit("t", 0);
+    cluster.hasLeader = true;
+    assertLeftAlone();
+    after.commit("t", 0);
+
+    assertEquals(List.of(), after.members());
+  }
+}
