@@ -167,8 +167,7 @@ public final class RouteShaper {
    */
   public static List<MessageQueue> route(Resource topic, Place place, Sdk sdk, int repeats) {
     List<MessageQueue> queues = queues(topic, place, sdk, repeats);
-    boolean triesNextEntry = sdk == Sdk.JAVA || sdk == Sdk.NODE || sdk == Sdk.PYTHON;
-    if (!triesNextEntry
+    if (!triesNextEntry(sdk)
         || place.layout().type() == TopicType.FIFO
         || queues.stream()
             .allMatch(queue -> !hasLanes(place.reachable(queue.getBroker().getName()), sdk))) {
@@ -189,6 +188,10 @@ public final class RouteShaper {
       route.add(hasLanes(group, sdk) ? onLane(queue, group, i % LANES, sdk, repeats) : queue);
     }
     return route;
+  }
+
+  private static boolean triesNextEntry(Sdk sdk) {
+    return sdk == Sdk.JAVA || sdk == Sdk.NODE || sdk == Sdk.PYTHON;
   }
 
   /**
@@ -263,16 +266,31 @@ public final class RouteShaper {
 
   /**
    * The answer to QueryAssignment, without its status. Every consumer is assigned all queues,
-   * because the leader's planner distributes messages, not queues. For a FIFO group the queues are
-   * listed one by one, which gives its consumers as many concurrent polls.
+   * because the leader's planner distributes messages, not queues. A consumer has one poll at a
+   * time for each entry. For a FIFO group the queues are listed one by one. Other groups get an
+   * entry for each lane, so that one poll reaches a live machine while another machine is silent.
    */
   public static QueryAssignmentResponse.Builder assignment(
       Resource topic, Place place, boolean fifo, Sdk sdk) {
     var response = QueryAssignmentResponse.newBuilder();
-    for (MessageQueue queue : fifo ? queues(topic, place, sdk) : groups(topic, place, sdk)) {
+    for (MessageQueue queue : fifo ? queues(topic, place, sdk) : lanes(topic, place, sdk)) {
       response.addAssignments(Assignment.newBuilder().setMessageQueue(queue));
     }
     return response;
+  }
+
+  private static List<MessageQueue> lanes(Resource topic, Place place, Sdk sdk) {
+    boolean pollsEachEntry = triesNextEntry(sdk) || sdk == Sdk.GO;
+    var lanes = new ArrayList<MessageQueue>();
+    for (MessageQueue queue : groups(topic, place, sdk)) {
+      Group group = place.reachable(queue.getBroker().getName());
+      if (pollsEachEntry && hasLanes(group, sdk)) {
+        IntStream.range(0, LANES).forEach(lane -> lanes.add(onLane(queue, group, lane, sdk, 0)));
+      } else {
+        lanes.add(queue);
+      }
+    }
+    return lanes;
   }
 
   /** An entry for each group that has queues of a topic; it stands for all of them. */

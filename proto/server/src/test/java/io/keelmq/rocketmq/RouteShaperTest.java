@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.common.HostPort;
 import io.keelmq.rocketmq.v2.AddressScheme;
+import io.keelmq.rocketmq.v2.Assignment;
 import io.keelmq.rocketmq.v2.Endpoints;
 import io.keelmq.rocketmq.v2.MessageQueue;
 import io.keelmq.rocketmq.v2.MessageType;
@@ -17,6 +18,7 @@ import io.keelmq.v1.TopicType;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RouteShaperTest {
@@ -67,7 +69,19 @@ class RouteShaperTest {
   /** The entries of a route, each as its broker and the last digits of its addresses. */
   private static String lanes(TopicType type, int queues, Sdk sdk, RouteShaper.Group group) {
     var place = new RouteShaper.Place(TopicLayout.whole("t", type, queues, "g0"), List.of(group));
-    return RouteShaper.route(TOPIC, place, sdk, 0).stream()
+    return lanes(RouteShaper.route(TOPIC, place, sdk, 0).stream());
+  }
+
+  private static String assigned(boolean fifo, Sdk sdk, RouteShaper.Group group) {
+    var place =
+        new RouteShaper.Place(TopicLayout.whole("t", TopicType.NORMAL, 2, "g0"), List.of(group));
+    return lanes(
+        RouteShaper.assignment(TOPIC, place, fifo, sdk).getAssignmentsList().stream()
+            .map(Assignment::getMessageQueue));
+  }
+
+  private static String lanes(Stream<MessageQueue> entries) {
+    return entries
         .map(
             queue ->
                 queue.getBroker().getName()
@@ -86,6 +100,16 @@ class RouteShaperTest {
         lanes(TopicType.MIXED, 4, Sdk.JAVA, THREE));
     assertEquals("g0#0=23 g0#1=31 g0#2=12", lanes(TopicType.NORMAL, 4, Sdk.NODE, THREE));
     assertEquals("g0#0=23 g0#1=31 g0#2=12", lanes(TopicType.NORMAL, 3, Sdk.PYTHON, THREE));
+  }
+
+  @Test
+  void aPushConsumerPollsOnEachLaneUnlessItsGroupIsFifo() {
+    assertEquals("g0#0=23 g0#1=31 g0#2=12", assigned(false, Sdk.JAVA, THREE));
+    assertEquals("g0#0=23 g0#1=31 g0#2=12", assigned(false, Sdk.GO, THREE));
+    assertEquals("g0=123 g0=123", assigned(true, Sdk.JAVA, THREE));
+    assertEquals(
+        "g0=9",
+        assigned(false, Sdk.JAVA, RouteShaper.Group.at("g0", HostPort.parse("10.0.0.9:8081"))));
   }
 
   @Test

@@ -114,7 +114,12 @@ class SpreadTopicTest {
                       .setTopic(TestSdk.resource("orders"))
                       .setGroup(TestSdk.resource("billing"))
                       .build());
-      assertEquals(2, assignment.getAssignmentsCount());
+      assertEquals(
+          2,
+          assignment.getAssignmentsList().stream()
+              .map(one -> RouteShaper.groupOf(one.getMessageQueue()))
+              .distinct()
+              .count());
     }
   }
 

@@ -13,7 +13,6 @@ import io.keelmq.local.Node;
 import io.keelmq.local.wire.SdkCalls;
 import io.keelmq.rocketmq.v2.AckMessageEntry;
 import io.keelmq.rocketmq.v2.AckMessageRequest;
-import io.keelmq.rocketmq.v2.Assignment;
 import io.keelmq.rocketmq.v2.ClientType;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;
@@ -104,9 +103,8 @@ record SdkSession(ManagedChannel channel, Resource topic, Resource group) {
     var query = QueryAssignmentRequest.newBuilder().setTopic(topic).setGroup(group);
     var assigned = stub().queryAssignment(query.build());
     check(assigned.getStatus());
-    for (Assignment assignment : assigned.getAssignmentsList()) {
-      receive(assignment.getMessageQueue());
-    }
+    // Each entry stands for all queues.
+    receive(assigned.getAssignments(0).getMessageQueue());
   }
 
   /** Opens a telemetry stream, which ends with the channel, and sends a heartbeat. */
