@@ -185,7 +185,7 @@ final class Attachment {
     return options.processId();
   }
 
-  /** Whether another replica reports when a poll's messages have reached the client. */
+  /** Whether a replica reports when a poll's messages have reached the client. */
   boolean isReportedLater() {
     return options.reportedLater();
   }

@@ -227,11 +227,6 @@ final class DeliveryPlanner {
     mail.post(() -> polled.reached(lease));
   }
 
-  /** A polled lease may not have reached its client. */
-  void unconfirmed(LeaseKey lease) {
-    mail.post(() -> polled.unconfirmed(lease));
-  }
-
   /** Messages that were polled are settled. */
   void settled(LeaseKey lease, OffsetSet offsets) {
     // Clients settle one message at a time, and mostly this matters only for the next check of the

@@ -159,14 +159,9 @@ public final class DeliveryPlanners {
     return Optional.ofNullable(planners.get(new Key(groupId, topicId)));
   }
 
-  /** Records that messages which were polled through another replica have reached their client. */
+  /** Records that messages which were polled have reached their client. */
   public void reached(long groupId, long topicId, LeaseKey lease) {
     find(groupId, topicId).ifPresent(planner -> planner.reached(lease));
-  }
-
-  /** Records that a client has not confirmed messages that this replica sent to it. */
-  public void unconfirmed(long groupId, long topicId, LeaseKey lease) {
-    find(groupId, topicId).ifPresent(planner -> planner.unconfirmed(lease));
   }
 
   /**

@@ -7,7 +7,7 @@ import io.keelmq.broker.serve.read.MessageFilter;
  *
  * @param attemptId stored with the leases, so that a repeat of the poll finds them; may be empty
  * @param messages maximum number of messages, from 1
- * @param reportedLater whether another replica forwarded the poll, and reports when the messages
+ * @param reportedLater whether the replica that has the client's call reports when the messages
  *     have reached the client
  * @param prefetches whether messages wait in the client before the application sees them
  * @param processId differs between two processes that have the same client id; 0 if unknown

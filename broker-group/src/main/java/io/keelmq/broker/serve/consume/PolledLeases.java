@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.consume;
 import io.keelmq.broker.serve.consume.OwnedLeases.Owned;
 import io.keelmq.broker.serve.consume.OwnedLeases.Owner;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords.Batch;
 import io.keelmq.v1.log.SettleLeases;
@@ -17,16 +18,13 @@ import java.util.concurrent.TimeUnit;
  * leases again. If the client wishes so, the leader renews its leases while {@link PollingClients}
  * has the client alive.
  *
- * <p>A lease is renewed once it is known to have reached its client. That is assumed for the
- * responses of this leader unless the client fails to confirm them, and known for leases that an
- * earlier leader renewed. A renewed lease has less time left than a new one, which distinguishes
- * them. It is not known for new leases of an earlier leader, whose response may have been lost with
- * it, and for leases of polls that another replica forwarded, until that replica reports that the
- * response has reached the client.
+ * <p>A lease is renewed once it is known to have reached its client: the replica that sent the
+ * response has reported that, the client has settled one of its messages, or an earlier leader has
+ * renewed it. A renewed lease has less time left than a new one, which distinguishes them. The
+ * first renewal comes early, so that few leases are in doubt when a leader dies.
  *
- * <p>A lease that is not reported for a while is shortened and abandoned. Otherwise a later leader
- * could take it for a renewed one, and its messages would stay hidden as long as the client is
- * alive.
+ * <p>A lease that is not reported within {@link #HEARD_OF_MILLIS} ends, and its messages are
+ * delivered again.
  *
  * <p>Owned by the planner's pass.
  */
@@ -39,17 +37,20 @@ public final class PolledLeases {
   public static final long FIRST_MILLIS = 120_000;
 
   /** Time from the grant to the first renewal. */
-  public static final long FIRST_CHECK_MILLIS = 10_000;
+  public static final long FIRST_CHECK_MILLIS = 2_000;
+
+  /** Time from the grant to the second check, which finds a broker that has died at the grant. */
+  private static final long SECOND_CHECK_MILLIS = 10_000;
 
   /** Time from one renewal to the next. */
   public static final long CHECK_EVERY_MILLIS = 15_000;
 
-  /** Time left for a lease whose client may not have received it, from when that is detected. */
-  public static final long DOUBTFUL_MILLIS = 15_000;
+  /** Time left for a lease whose client has it, but may be unable to settle it. */
+  public static final long STRANDED_MILLIS = 15_000;
 
   /**
-   * How long a new leader waits for a report of an earlier leader's lease. Clients repeat polls at
-   * once.
+   * How long a leader waits for the report of a lease, from the grant or from its election. Clients
+   * repeat polls and acknowledgements after a second.
    */
   public static final long HEARD_OF_MILLIS = 5_000;
 
@@ -185,7 +186,7 @@ public final class PolledLeases {
     return leases.of(owner(poll));
   }
 
-  /** The replica that forwarded a poll reports that the lease has reached the client. */
+  /** The replica that sent the response reports that the lease has reached the client. */
   void reached(LeaseKey lease) {
     leases
         .find(lease)
@@ -195,11 +196,6 @@ public final class PolledLeases {
               owned.reached = true;
               context.stats().reachedLeases.increment();
             });
-  }
-
-  /** The client has not confirmed a response of this leader, so the lease is not renewed. */
-  void unconfirmed(LeaseKey lease) {
-    leases.find(lease).ifPresent(owned -> owned.reached = false);
   }
 
   /**
@@ -267,15 +263,23 @@ public final class PolledLeases {
       gone(owned.owner.clientId());
       return OptionalLong.empty();
     }
-    long reportedNanos = clients.leadingSinceNanos() + HEARD_OF_NANOS;
+    long reportedNanos = later(owned.sinceNanos, clients.leadingSinceNanos()) + HEARD_OF_NANOS;
     if (owned.reached && !mayBeStranded(owned)) {
       extend(owned);
     } else if (reportedNanos - now > 0) {
       return OptionalLong.of(reportedNanos);
     } else {
-      disown(owned);
+      disown(owned, owned.reached ? STRANDED_MILLIS : Limits.MIN_INVISIBLE_MILLIS);
     }
-    return OptionalLong.of(now + TimeUnit.MILLISECONDS.toNanos(CHECK_EVERY_MILLIS));
+    long secondNanos = owned.sinceNanos + TimeUnit.MILLISECONDS.toNanos(SECOND_CHECK_MILLIS);
+    return OptionalLong.of(
+        secondNanos - now > 0
+            ? secondNanos
+            : now + TimeUnit.MILLISECONDS.toNanos(CHECK_EVERY_MILLIS));
+  }
+
+  private static long later(long oneNanos, long otherNanos) {
+    return oneNanos - otherNanos > 0 ? oneNanos : otherNanos;
   }
 
   private void expired(Owned owned) {
@@ -308,12 +312,12 @@ public final class PolledLeases {
         });
   }
 
-  private void disown(Owned owned) {
+  private void disown(Owned owned, long leftMillis) {
     settles.add(
         owned.lease,
         SettleLeases.Kind.DISOWN,
         OffsetSet.EMPTY,
-        DOUBTFUL_MILLIS,
+        leftMillis,
         messages -> {
           context.stats().disownedLeases.add(messages > 0 ? 1 : 0);
           leases.remove(owned.lease);

@@ -44,7 +44,7 @@ final class LeaderPoll<F> implements Poll.Listener {
   private final Leadership leadership;
   private final Events<F> events;
   private volatile Optional<Poll> poll = Optional.empty();
-  private volatile List<String> handles = List.of();
+
   private volatile boolean endSoon;
   private volatile boolean lost;
   private String groupName = "";
@@ -122,11 +122,6 @@ final class LeaderPoll<F> implements Poll.Listener {
     poll.ifPresent(Poll::endSoon);
   }
 
-  /** See {@link PollTranslation.Found}. */
-  List<String> handles() {
-    return handles;
-  }
-
   /** The messages have reached their client. */
   void taken() {
     poll.ifPresent(Poll::taken);
@@ -144,9 +139,7 @@ final class LeaderPoll<F> implements Poll.Listener {
       events.found(this, List.of());
       return;
     }
-    PollTranslation.Found<F> found = wanted.found(group.get(), topic.get(), leadership, deliveries);
-    handles = found.handles();
-    events.found(this, found.frames());
+    events.found(this, wanted.found(group.get(), topic.get(), leadership, deliveries));
   }
 
   @Override

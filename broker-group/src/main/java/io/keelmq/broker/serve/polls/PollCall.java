@@ -48,7 +48,7 @@ final class PollCall<F> implements LeaderPoll.Events<F>, RemotePoll.Events<F> {
   private final SynchronizationContext serial =
       new SynchronizationContext((thread, defect) -> defect(defect));
   private final LeaderRoute route;
-  private final long endNanos;
+  private long endNanos;
 
   private boolean answered;
   private boolean over;
@@ -103,9 +103,26 @@ final class PollCall<F> implements LeaderPoll.Events<F>, RemotePoll.Events<F> {
           if (route.isForwarded()) {
             refuse(RpcError.shuttingDown());
           } else {
-            timeIsOver();
+            endNow();
           }
         });
+  }
+
+  /**
+   * A leader may have granted messages to this poll, and its response may be on the way. A repeat
+   * that does not wait gets them, so that they are not left behind when this broker has gone.
+   */
+  private void endNow() {
+    endNanos = context().now();
+    if (local.isEmpty() && !releases && !answered && !over) {
+      remote.ifPresent(RemotePoll::cancel);
+      remote = Optional.empty();
+      route.leave();
+      attempt();
+    }
+    if (remote.isEmpty()) {
+      timeIsOver();
+    }
   }
 
   private Optional<SynchronizationContext.ScheduledHandle> later(Runnable task, long millis) {
@@ -210,6 +227,8 @@ final class PollCall<F> implements LeaderPoll.Events<F>, RemotePoll.Events<F> {
           } else if (frames.isEmpty()) {
             nothing();
           } else {
+            // The broker that has forwarded a poll looks after its messages.
+            handles = route.isForwarded() ? List.of() : wanted.handles(frames);
             answer(frames);
           }
         });
@@ -328,7 +347,7 @@ final class PollCall<F> implements LeaderPoll.Events<F>, RemotePoll.Events<F> {
   private void reached() {
     local.ifPresent(LeaderPoll::taken);
     if (!route.isForwarded()) {
-      wanted.sent(local.map(LeaderPoll::handles).orElse(handles));
+      wanted.sent(handles);
     }
     end();
   }
@@ -339,7 +358,9 @@ final class PollCall<F> implements LeaderPoll.Events<F>, RemotePoll.Events<F> {
     }
     local.ifPresent(LeaderPoll::lost);
     remote.ifPresent(RemotePoll::cancel);
-    release(handles);
+    if (local.isEmpty()) {
+      release(handles);
+    }
     end();
   }
 

@@ -21,13 +21,6 @@ import java.util.function.Consumer;
  */
 public interface PollTranslation<F> {
 
-  /**
-   * A response with messages.
-   *
-   * @param handles for {@link #sent}
-   */
-  record Found<F>(List<F> frames, List<String> handles) {}
-
   PolledGroup group();
 
   /** The attempt id is never empty: by it, a new leader finds the leases of this poll. */
@@ -49,11 +42,11 @@ public interface PollTranslation<F> {
       Channel leader, CallOptions options, long waitMillis, StreamObserver<F> response);
 
   /**
-   * Runs at the leader, on a thread that may read rows.
+   * The response with messages. Runs at the leader, on a thread that may read rows.
    *
    * @param deliveries not empty
    */
-  Found<F> found(
+  List<F> found(
       StateRecords.ConsumerGroup group, Topic topic, Leadership leader, List<Delivery> deliveries);
 
   /** The response when no message has arrived. */
@@ -66,7 +59,7 @@ public interface PollTranslation<F> {
   /** The receipt handles of all messages in a response. */
   List<String> handles(List<F> frames);
 
-  /** A response has left this broker for the client. */
+  /** A response with these {@link #handles} has left this broker for the client. */
   void sent(List<String> handles);
 
   /** Gives back messages that cannot reach the client. If it fails, their leases expire. */

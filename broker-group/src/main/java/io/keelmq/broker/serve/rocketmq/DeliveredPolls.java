@@ -8,7 +8,6 @@ import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.v1.PollsGrpc;
 import io.keelmq.v1.ReportReachedRequest;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -18,20 +17,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports to the leader which forwarded polls have reached their clients. The leader cannot see
- * beyond this replica, and renews a lease while its client is alive. If this process ends before it
- * has sent the response, no other process knows that the client did not get the messages.
- * Thread-safe; its lock is not held during calls to other components.
+ * Reports to the leader, which may be this replica, which responses to polls have reached their
+ * clients. The leader renews only such leases, and ends the others within seconds. So messages come
+ * again whatever has kept them from their client, even the end of this process. Thread-safe; its
+ * lock is not held during calls to other components.
  *
- * <p>Reports are delayed a little, because data that a process wrote to its sockets just before its
- * end may not arrive. They are repeated for a new leader, which finds the lease in the state and
- * knows nothing else about it.
+ * <p>Reports are repeated for a new leader, which finds the lease in the state and knows nothing
+ * else about it.
  */
 final class DeliveredPolls {
 
   static final int MAX_HANDLES_PER_CALL = 1_000;
 
-  private static final long REPORT_AFTER_MILLIS = 1_000;
+  private static final long REPORT_EVERY_MILLIS = 200;
+  private static final long CALL_MILLIS = 2_000;
 
   /**
    * A leader accepts reports until its first check of the lease. The next leader accepts them for
@@ -97,7 +96,7 @@ final class DeliveredPolls {
       ticking = true;
     }
     try {
-      context.timer().schedule(this::tickElsewhere, REPORT_AFTER_MILLIS, TimeUnit.MILLISECONDS);
+      context.timer().schedule(this::tickElsewhere, REPORT_EVERY_MILLIS, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       LOG.debug("the server stops: no more reports to the leader", e);
     }
@@ -128,13 +127,6 @@ final class DeliveredPolls {
         .ifPresent(one -> planners.reached(one.groupId(), one.topicId(), one.lease()));
   }
 
-  /** Keeps this replica from renewing leases whose response was not confirmed. */
-  void unconfirmed(List<String> handles) {
-    handles.stream()
-        .flatMap(handle -> ReceiptHandle.parse(handle).stream())
-        .forEach(one -> planners.unconfirmed(one.groupId(), one.topicId(), one.lease()));
-  }
-
   private void ticked() {
     synchronized (this) {
       ticking = false;
@@ -154,23 +146,16 @@ final class DeliveredPolls {
       again(List.copyOf(reported));
       reported.clear();
     }
-    long now = context.now();
-    var due = new ArrayList<One>();
-    while (!unreported.isEmpty() && isOver(unreported.peek(), now, REPORT_AFTER_MILLIS)) {
-      due.add(unreported.remove());
-    }
+    List<One> due = List.copyOf(unreported);
+    unreported.clear();
     return due;
   }
 
   private void forget(ArrayDeque<One> from) {
-    long now = context.now();
-    while (!from.isEmpty() && isOver(from.peek(), now, REPORT_WITHIN_MILLIS)) {
+    long oldestNanos = context.now() - TimeUnit.MILLISECONDS.toNanos(REPORT_WITHIN_MILLIS);
+    while (!from.isEmpty() && from.peek().sinceNanos() - oldestNanos <= 0) {
       from.remove();
     }
-  }
-
-  private static boolean isOver(One one, long now, long millis) {
-    return now - one.sinceNanos() >= TimeUnit.MILLISECONDS.toNanos(millis);
   }
 
   private void report(Leadership leader, List<One> due) {
@@ -181,10 +166,7 @@ final class DeliveredPolls {
           .groups()
           .peers()
           .callLeader(
-              context.group(),
-              PollsGrpc.getReportReachedMethod(),
-              request.build(),
-              2 * REPORT_AFTER_MILLIS)
+              context.group(), PollsGrpc.getReportReachedMethod(), request.build(), CALL_MILLIS)
           .whenComplete(
               (answer, failure) -> {
                 if (failure == null) {

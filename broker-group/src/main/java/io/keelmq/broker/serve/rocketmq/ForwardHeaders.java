@@ -42,8 +42,9 @@ final class ForwardHeaders {
     return LeaderForwarder.isForwarded() && caller.headers().containsKey(RELEASE);
   }
 
-  static boolean confirmsDelivery(Caller caller) {
-    return LeaderForwarder.isForwarded() && caller.headers().containsKey(CONFIRMS_DELIVERY);
+  /** Whether the leader gets a report when the response to a poll has reached the client. */
+  static boolean isDeliveryReported(Caller caller) {
+    return !LeaderForwarder.isForwarded() || caller.headers().containsKey(CONFIRMS_DELIVERY);
   }
 
   static boolean hasWaited(Map<String, String> onStream) {

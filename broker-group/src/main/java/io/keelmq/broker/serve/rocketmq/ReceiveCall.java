@@ -68,7 +68,7 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
     this.caller = caller;
     this.request = request;
     this.wanted = wanted;
-    this.options = wanted.options(caller.clientId(), ForwardHeaders.confirmsDelivery(caller));
+    this.options = wanted.options(caller.clientId(), ForwardHeaders.isDeliveryReported(caller));
     this.lateFrom =
         Optional.ofNullable(Context.current().getDeadline())
             .map(deadline -> lateFrom(deadline, wanted.waitMillis()));
@@ -125,7 +125,7 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
   }
 
   @Override
-  public Found<ReceiveMessageResponse> found(
+  public List<ReceiveMessageResponse> found(
       StateRecords.ConsumerGroup group, Topic topic, Leadership leader, List<Delivery> deliveries) {
     var delivered =
         new DeliveredMessages(
@@ -137,19 +137,18 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
             caller.sdk(),
             leader.leaderAddress().orElse(""));
     var frames = new ArrayList<ReceiveMessageResponse>();
-    var oneOfEachLease = new ArrayList<String>();
+
     frames.add(frame(Statuses.OK));
     for (Delivery delivery : deliveries) {
-      List<Message> its = delivered.of(delivery, wanted.kept(), wanted.invisibleMillis());
-      for (Message message : its) {
+      for (Message message : delivered.of(delivery, wanted.kept(), wanted.invisibleMillis())) {
         frames.add(ReceiveMessageResponse.newBuilder().setMessage(message).build());
       }
-      if (!its.isEmpty()) {
-        oneOfEachLease.add(its.get(0).getSystemProperties().getReceiptHandle());
-      }
+    }
+    if (frames.size() == 1) {
+      return nothing();
     }
     frames.add(now());
-    return new Found<>(oneOfEachLease.isEmpty() ? nothing() : frames, oneOfEachLease);
+    return frames;
   }
 
   @Override
@@ -187,8 +186,8 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
   }
 
   /**
-   * Messages that the client has not received would stay hidden, for hours if their leases are
-   * renewed. A connection can be broken at the client's end while this end still takes responses.
+   * Messages that the client has not received must not stay hidden. A connection can be broken at
+   * the client's end while this end still takes responses.
    */
   @Override
   public void sent(List<String> sent) {
@@ -215,20 +214,14 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
    * So the leases of a cancelled or late call are not renewed, unless the client settles a message.
    */
   private void arrived(List<String> sent, boolean cancelled) {
-    if (!wanted.kept()) {
-      return;
-    }
-    if (cancelled || lateFrom.filter(Deadline::isExpired).isPresent()) {
-      served.reached().unconfirmed(sent);
-    } else {
+    if (wanted.kept() && !cancelled && lateFrom.filter(Deadline::isExpired).isEmpty()) {
       served.reached().add(sent);
     }
   }
 
   private void releaseUnconfirmed(List<String> sent) {
     try {
-      // The release may fail.
-      served.reached().unconfirmed(sent);
+
       release(sent);
     } catch (RuntimeException e) {
       // The root of a thread. The group has closed, and its leader got no report of these leases.

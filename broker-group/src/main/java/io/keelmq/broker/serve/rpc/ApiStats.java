@@ -108,7 +108,7 @@ public final class ApiStats {
   public final LongAdder reachedLeases =
       counter(
           "keelmq_reached_leases_total",
-          "leases of forwarded polls that were reported to have reached their clients");
+          "leases of polls that were reported to have reached their clients");
   public final LongAdder disownedLeases =
       counter(
           "keelmq_disowned_leases_total",

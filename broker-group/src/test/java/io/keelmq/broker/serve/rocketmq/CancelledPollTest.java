@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.rocketmq;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.grpc.Context;
 import io.grpc.Grpc;
@@ -12,18 +13,16 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.keelmq.broker.serve.api.testing.SocketCluster;
-import io.keelmq.broker.serve.consume.PolledLeases;
+import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.Negotiators;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
+import java.util.HashSet;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * A client gives a poll up, and a busy broker reads that only after it has sent messages. The
- * client drops them, but still answers the ping that follows them.
- */
+/** A client drops a response that the broker has sent without an error. */
 class CancelledPollTest {
 
   private final SocketCluster cluster = new SocketCluster(1);
@@ -52,6 +51,10 @@ class CancelledPollTest {
     sdk.asyncCalls(slow).receiveMessage(renewed().build(), new Discarded<>());
   }
 
+  /**
+   * The client gives a poll up, and a busy broker reads that only after it has sent messages. The
+   * client still answers the ping that follows them.
+   */
   @Test
   void onlyTheDroppedMessageComesAgain() {
     TestSdk.recordMembers(cluster, 1);
@@ -70,12 +73,34 @@ class CancelledPollTest {
     sdk.send("t", "dropped");
 
     cluster.runUntil(() -> cluster.stats(0).disownedLeases.sum() > 0);
-    cluster.group.passTime(PolledLeases.DOUBTFUL_MILLIS + 1);
+    cluster.group.passTime(Limits.MIN_INVISIBLE_MILLIS + 1);
     cluster.group.apply(TestCommands.advanceTime());
     assertEquals(List.of("dropped"), sdk.receive(renewed()).ids());
   }
 
-  /** Keeps the client's frames back until the broker has sent the second message. */
+  @Test
+  void allMessagesOfALeaseComeAgainAfterTheConnectionBroke() {
+    TestSdk.recordMembers(cluster, 1);
+    cluster.createTopic("t", 1);
+    sdk.asyncCalls().telemetry(new Discarded<>());
+    List<String> ids = List.of("first", "second", "breaks");
+    ids.forEach(id -> sdk.send("t", id));
+
+    pollSlowly();
+    cluster.runUntil(() -> cluster.stats(0).deliveredMessages.sum() == ids.size());
+
+    var again = new HashSet<String>();
+    while (again.size() < ids.size()) {
+      List<String> some = sdk.receive(renewed()).ids();
+      assertNotEquals(List.of(), some, "only these came again: " + again);
+      again.addAll(some);
+    }
+  }
+
+  /**
+   * Keeps the client's frames back until the broker has sent the message "dropped", and closes the
+   * connection at the message "breaks".
+   */
   private final class HeldWrites extends ChannelDuplexHandler {
     private final ChannelHandler handshake;
     private final StringBuilder received = new StringBuilder();
@@ -101,7 +126,12 @@ class CancelledPollTest {
       if (received.append(((ByteBuf) bytes).toString(ISO_8859_1)).indexOf("dropped") >= 0) {
         holdsWrites = false;
       }
-      context.fireChannelRead(bytes);
+      if (received.indexOf("breaks") >= 0) {
+        ((ByteBuf) bytes).release();
+        context.close();
+      } else {
+        context.fireChannelRead(bytes);
+      }
     }
   }
 }

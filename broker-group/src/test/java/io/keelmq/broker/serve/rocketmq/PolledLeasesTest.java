@@ -1,15 +1,15 @@
 package io.keelmq.broker.serve.rocketmq;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
-import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.consume.PolledLeases;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.rocketmq.v2.Code;
@@ -18,7 +18,6 @@ import io.keelmq.rocketmq.v2.FilterType;
 import io.keelmq.rocketmq.v2.HeartbeatRequest;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -32,23 +31,17 @@ class PolledLeasesTest {
 
   private static final int ASKING = 4;
 
-  private final List<DeliveryPlanners> planners = new ArrayList<>();
   private ApiCluster cluster;
 
   @BeforeEach
   void start() throws Exception {
-    cluster = new ApiCluster(7, 3, server -> server.add(this::keepPlanners));
+    cluster = new ApiCluster(7, 3);
     TestSdk.recordMembers(cluster, 3);
     cluster.createTopic("t", 1);
     for (int node = 0; node < 3; node++) {
       sdk(node).asyncCalls().telemetry(new Discarded<>());
       awaitEarlierCalls(node);
     }
-  }
-
-  private GrpcServers.Protocol keepPlanners(GrpcServers.Shared shared) {
-    planners.add(shared.planners());
-    return List::of;
   }
 
   @AfterEach
@@ -206,22 +199,8 @@ class PolledLeasesTest {
     sdk(0).send("t", "m1");
     receiveUntold(kept());
 
-    skipUntilDisowned(0, newestDeadline(), PolledLeases.FIRST_CHECK_MILLIS + 1);
-    passTime(PolledLeases.DOUBTFUL_MILLIS + 1);
-
-    comesAgain(0);
-  }
-
-  /** Its messages are released at once, but that can fail. */
-  @Test
-  void doesNotRenewALeaseThatTheClientOfTheLeaderHasNotConfirmed() {
-    sdk(0).send("t", "m1");
-    // The report of a confirmed response would undo the next step.
-    String handle = asForwardedTo(0).receive(kept()).handle();
-
-    new DeliveredPolls(cluster.context(0), planners.get(0)).unconfirmed(List.of(handle));
-    skipUntilDisowned(0, newestDeadline(), PolledLeases.FIRST_CHECK_MILLIS + 1);
-    passTime(PolledLeases.DOUBTFUL_MILLIS + 1);
+    skipUntilDisowned(0, newestDeadline(), PolledLeases.HEARD_OF_MILLIS);
+    passTime(Limits.MIN_INVISIBLE_MILLIS + 1);
 
     comesAgain(0);
   }
@@ -241,8 +220,8 @@ class PolledLeasesTest {
     cluster.runUntil(poll::isDone);
     assertEquals(List.of("m1"), poll.join().ids());
 
-    skipUntilDisowned(0, newestDeadline(), PolledLeases.FIRST_CHECK_MILLIS + 1);
-    passTime(PolledLeases.DOUBTFUL_MILLIS + 1);
+    skipUntilDisowned(0, newestDeadline(), PolledLeases.HEARD_OF_MILLIS);
+    passTime(Limits.MIN_INVISIBLE_MILLIS + 1);
 
     comesAgain(0);
   }
@@ -257,10 +236,22 @@ class PolledLeasesTest {
         .context(0)
         .port()
         .setDeadBrokerSince(cluster.context(0).group(), OptionalLong.of(cluster.context(0).now()));
-    skipUntilDisowned(0, newestDeadline(), PolledLeases.FIRST_CHECK_MILLIS + 1);
-    passTime(PolledLeases.DOUBTFUL_MILLIS + 1);
+    skipUntilDisowned(0, newestDeadline(), PolledLeases.HEARD_OF_MILLIS);
+    passTime(PolledLeases.STRANDED_MILLIS + 1);
 
     comesAgain(0);
+  }
+
+  /** The leader that sent the response may die, and then reports nothing. */
+  @Test
+  void renewsALeaseSoonSoThatTheNextLeaderNeedsNoReport() {
+    sendAndReceive(0, "m1");
+    long granted = newestDeadline();
+
+    skip(PolledLeases.FIRST_CHECK_MILLIS + 500);
+
+    assertNotEquals(granted, newestDeadline());
+    assertEquals(0, cluster.stats(0).disownedLeases.sum());
   }
 
   @Test
@@ -364,6 +355,21 @@ class PolledLeasesTest {
     assertEquals(Code.OK, acked.getEntries(0).getStatus().getCode());
   }
 
+  /** A leader that is restarted transfers its leadership, and stops a moment later. */
+  @Test
+  void aBrokerThatStopsFetchesWhatItsPollsWereGranted() throws InterruptedException {
+    sdk(0).send("t", "m1");
+    receiveUntold(kept().setAttemptId("a1"));
+    cluster.group.elect(-1);
+    var poll = sdk(0).poll(kept().setAttemptId("a1"));
+    awaitEarlierCalls(0);
+
+    cluster.group.elect(1);
+    cluster.server(0).stop(Duration.ZERO);
+
+    assertEquals(List.of("m1"), cluster.await(poll).ids());
+  }
+
   @Test
   void whatNoPollAsksForAgainUnderTheNextLeaderIsDisowned() {
     sdk(0).send("t", "m1");
@@ -373,7 +379,7 @@ class PolledLeasesTest {
     cluster.group.elect(1);
     sdk(1).receive(kept().setAttemptId("a2").setLongPollingTimeout(Times.duration(0)));
     skipUntilDisowned(1, before, PolledLeases.HEARD_OF_MILLIS);
-    passTime(PolledLeases.DOUBTFUL_MILLIS + 1);
+    passTime(Limits.MIN_INVISIBLE_MILLIS + 1);
 
     comesAgain(1);
   }
@@ -383,18 +389,14 @@ class PolledLeasesTest {
     sdk(0).send("t", "m1");
     receiveUntold(kept());
 
-    for (int leader = 1; leader < 3; leader++) {
-      long before = newestDeadline();
-      cluster.group.elect(leader);
-      if (leader == 1) {
-        skipUntilDisowned(1, before, PolledLeases.HEARD_OF_MILLIS);
-      }
-      // The client remains alive the whole time.
-      sdk(2).receive(kept().setLongPollingTimeout(Times.duration(0)));
-      passTime(9_000);
-      skip(9_000);
-    }
-    passTime(4_000);
+    long before = newestDeadline();
+    cluster.group.elect(1);
+    skipUntilDisowned(1, before, PolledLeases.HEARD_OF_MILLIS);
+    cluster.group.elect(2);
+    // The client remains alive the whole time.
+    findsNothing(2);
+    skip(PolledLeases.CHECK_EVERY_MILLIS);
+    passTime(Limits.MIN_INVISIBLE_MILLIS + 1);
 
     comesAgain(2);
   }

@@ -106,14 +106,14 @@ record PopPoll(PoppedGroup group, PopRequest request, MessageFilter filter)
   }
 
   @Override
-  public Found<PopResponse> found(
+  public List<PopResponse> found(
       StateRecords.ConsumerGroup consumers,
       Topic topic,
       Leadership leader,
       List<Delivery> deliveries) {
     var response = PopResponse.newBuilder();
     deliveries.forEach(delivery -> add(response, consumers.id(), topic.id(), delivery));
-    return new Found<>(List.of(response.build()), List.of());
+    return List.of(response.build());
   }
 
   private void add(PopResponse.Builder response, long groupId, long topicId, Delivery delivery) {
