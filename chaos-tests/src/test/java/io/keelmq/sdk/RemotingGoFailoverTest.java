@@ -18,10 +18,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Go's push consumer does not notice that the connection of its open pulls has ended. */
 @Tag("system")
@@ -34,7 +34,7 @@ class RemotingGoFailoverTest {
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();
 
   @Test
-  void pullsAgainAfterTheBrokerBehindAStableAddressHasDied(@TempDir Path folder) throws Exception {
+  void pullsAgainAfterTheBrokerBehindAStableAddressHasDied() throws Exception {
     var command = new ArrayList<>(RemotingGo.program(RemotingGo.MODULE.resolve("consumer.go")));
     try (var stable = Forwarder.open()) {
       TestCluster cluster =
@@ -51,23 +51,27 @@ class RemotingGoFailoverTest {
       Node leader = cluster.leader();
       Node survivor =
           cluster.brokers().stream().filter(one -> !one.equals(leader)).findFirst().orElseThrow();
-      stable.leadTo(cluster.brokers(), leader::equals);
+      var holder = new AtomicReference<>(leader);
+      stable.leadTo(cluster.brokers(), broker -> broker.equals(holder.get()));
       send(survivor, "before");
       command.addAll(List.of(cluster.nameServers().get(0).client().toString(), "t", "g"));
-      Path output = folder.resolve("output");
+      Path folder = cluster.dir();
+      Path output = folder.resolve("consumer.out");
       Process consumer =
-          Processes.builder(folder, Toolchain.GO.environment(), folder.resolve("errors"), command)
+          Processes.builder(
+                  folder, Toolchain.GO.environment(), folder.resolve("consumer.log"), command)
               .redirectOutput(output.toFile())
               .start();
       try {
-        await()
+        await("the first message")
             .atMost(START_WITHIN)
             .until(() -> Files.readAllLines(output, ISO_8859_1).contains("before"));
 
+        holder.set(survivor);
         cluster.kill(leader);
         send(survivor, "after");
 
-        await()
+        await("a message after the kill")
             .atMost(AGAIN_WITHIN)
             .until(() -> Files.readAllLines(output, ISO_8859_1).contains("after"));
       } finally {
