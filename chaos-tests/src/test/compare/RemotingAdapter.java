@@ -49,8 +49,10 @@ public final class RemotingAdapter implements Adapter {
     this.load = setup.load();
     producer = configured(new TransactionMQProducer("bench", RocketmqAdmin.signer(setup)));
     producer.setTransactionListener(new Committing());
-    // A slow answer must count as latency, and not cause a duplicate.
-    producer.setSendMsgTimeout(15_000);
+    if (load.goal() != Workload.Goal.KILL) {
+      // A slow answer must count as latency, and not cause a duplicate.
+      producer.setSendMsgTimeout(15_000);
+    }
     // Otherwise a load with large bodies would measure how the client compresses random bytes.
     producer.setCompressMsgBodyOverHowmuch(Integer.MAX_VALUE);
     producer.start();

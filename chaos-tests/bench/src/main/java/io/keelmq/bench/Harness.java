@@ -85,7 +85,7 @@ record Harness(Path script) {
           case SEND, BACKLOG -> Map.of(Measurement.RATE, "msgs_per_s", Measurement.SERVER_CPU, CPU);
           case RECEIPT -> Map.of(Measurement.P99, "ack_ms.p99", Measurement.SERVER_CPU, CPU);
           case DELIVERY -> Map.of(Measurement.MEDIAN, "e2e_ms.p50", Measurement.P99, "e2e_ms.p99");
-          case FAILOVER -> Map.of(Measurement.PAUSE, "gap_ms.median");
+          case FAILOVER, KILL -> Map.of(Measurement.PAUSE, "gap_ms.median");
         };
     var found = new TreeMap<String, Double>();
     fields.forEach(

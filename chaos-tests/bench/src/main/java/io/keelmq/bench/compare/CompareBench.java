@@ -26,7 +26,7 @@ public final class CompareBench implements Callable<Integer> {
   @Parameters(
       paramLabel = "CONTENDER",
       description = {
-        "keelmq, keelmq-remoting, keelmq-sdk, rocketmq-ha, rocketmq-ha-sync, rocketmq-grpc-ha, kafka or floor.",
+        "keelmq, keelmq-remoting, keelmq-sdk, rocketmq-ha, rocketmq-ha-sync, rocketmq-grpc-ha, rocketmq-controller, kafka or floor.",
         "Options follow after commas: name=NAME, jvm=OPTION, client-jvm=OPTION, set=KEY=VALUE, secure=on; for KeelMQ also home=FOLDER, groups=N, sync-ms=N, round-trip-ms=N, standby-ms=N, stable=follower."
       })
   List<String> texts = List.of("keelmq-remoting", "rocketmq-ha");

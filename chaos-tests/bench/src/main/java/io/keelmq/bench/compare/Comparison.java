@@ -99,8 +99,7 @@ public final class Comparison {
     Runtime.getRuntime().addShutdownHook(new Thread(() -> clear(scratch), "clear"));
     // A failover comes last, because the broker that it restarts is cold.
     Map<Boolean, List<Workload>> byFailover =
-        loads().stream()
-            .collect(Collectors.partitioningBy(load -> load.goal() == Workload.Goal.FAILOVER));
+        loads().stream().collect(Collectors.partitioningBy(Workload::killsBroker));
     var installations = new ArrayList<Installation>();
     try {
       for (Contender contender : contenders) {

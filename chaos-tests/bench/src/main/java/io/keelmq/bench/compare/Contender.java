@@ -45,6 +45,7 @@ public record Contender(
     ROCKETMQ_HA(ClientLibrary.REMOTING),
     ROCKETMQ_HA_SYNC(ClientLibrary.REMOTING),
     ROCKETMQ_GRPC_HA(ClientLibrary.SDK),
+    ROCKETMQ_CONTROLLER(ClientLibrary.REMOTING),
     KAFKA(ClientLibrary.KAFKA),
     FLOOR(ClientLibrary.REMOTING);
 
@@ -65,6 +66,7 @@ public record Contender(
     boolean supports(Workload load) {
       return switch (load.goal()) {
         case FAILOVER -> this == KEELMQ;
+        case KILL -> this == KEELMQ_REMOTING || this == ROCKETMQ_CONTROLLER;
         case DELIVERY, BACKLOG -> this != FLOOR && library.supports(load);
         case SEND, RECEIPT ->
             library.supports(load) && (this != FLOOR || load.type() == Workload.Type.NORMAL);

@@ -4,6 +4,7 @@ import com.google.common.base.Throwables;
 import com.google.gson.Gson;
 import io.keelmq.bench.load.Arrivals;
 import io.keelmq.bench.load.MachineLoad;
+import io.keelmq.bench.load.Pauses;
 import io.keelmq.bench.load.ThreadSwitches;
 import io.keelmq.bench.load.Usage;
 import io.keelmq.client.OutgoingMessage;
@@ -23,7 +24,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -41,6 +44,7 @@ public final class Driver {
 
   /**
    * @param messages the most sends, or the size of the backlog
+   * @param serverPids whose costs count; for a kill, only that of the leader
    */
   record Order(
       Adapter.Setup setup,
@@ -60,6 +64,7 @@ public final class Driver {
   /** Random bodies of this size in all are sent in turn, so that a batch does not compress. */
   private static final int BODIES_BYTES = 1 << 20;
 
+  private static final String FAILED_SENDS = "failed_sends";
   private static final int MAX_FAILURES = 1_000;
   private static final Duration LEAD_IN = Duration.ofSeconds(2);
   private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -132,7 +137,8 @@ public final class Driver {
           case SEND, RECEIPT -> send();
           case DELIVERY -> deliver();
           case BACKLOG -> readBacklog();
-          case FAILOVER -> throw new IllegalArgumentException("a client cannot kill a broker");
+          case KILL -> kill();
+          case FAILOVER -> throw new IllegalArgumentException("FailoverBench measures this load");
         };
     return new Measurement(figures, messages, "");
   }
@@ -197,7 +203,7 @@ public final class Driver {
       }
       if (run.failed() > 0) {
         System.err.println(load + ": " + run.firstFailure());
-        figures.put("failed_sends", (double) run.failed());
+        figures.put(FAILED_SENDS, (double) run.failed());
       }
       return run.acknowledged() * load.batch();
     }
@@ -240,6 +246,65 @@ public final class Driver {
       }
       return sent;
     }
+  }
+
+  /**
+   * Kills the leader after the seconds of the order, which choose the phase of the client's timers.
+   * Ends when a message from after the kill has arrived, and as many seconds have passed again.
+   */
+  private long kill() throws Exception {
+    var receipts = new ConcurrentSkipListSet<Long>();
+    var deliveries = new ConcurrentSkipListSet<Long>();
+    var lastArrived = new AtomicLong();
+    var failures = new AtomicLong();
+    AutoCloseable consumer =
+        consume(
+            body -> {
+              deliveries.add(System.nanoTime());
+              lastArrived.accumulateAndGet(Arrivals.numberOf(body), Math::max);
+            });
+    AutoCloseable producer =
+        Adapter.polling(
+            () -> {
+              try {
+                clients
+                    .get(0)
+                    .sendAndWait(
+                        topics.get(0),
+                        Arrivals.body(lastNumber.incrementAndGet(), Instant.now(), load.bytes()));
+                receipts.add(System.nanoTime());
+              } catch (Exception e) {
+                // The clients' exceptions have no other common type.
+                failures.incrementAndGet();
+              }
+              Waiting.pause(Duration.ofSeconds(1).dividedBy(load.rate()));
+            },
+            consumer);
+    long killedNanos;
+    try (producer) {
+      Waiting.require(DEADLINE, () -> lastArrived.get() > 0, "no message arrived");
+      Waiting.pause(Duration.ofSeconds(order.seconds));
+      killedNanos = System.nanoTime();
+      ProcessHandle leader = ProcessHandle.of(order.serverPids.get(0)).orElseThrow();
+      leader.destroyForcibly();
+      Waiting.require(DEADLINE, () -> !leader.isAlive(), "the leader has not ended");
+      long lastBefore = lastNumber.get();
+      Waiting.require(
+          DEADLINE.multipliedBy(2),
+          () -> lastArrived.get() > lastBefore,
+          "no message arrived after the kill");
+      Waiting.pause(Duration.ofSeconds(order.seconds));
+    }
+    figures.put(Measurement.PAUSE, longestGapMillis(receipts, killedNanos));
+    figures.put(Measurement.DELIVERY_PAUSE, longestGapMillis(deliveries, killedNanos));
+    figures.put(FAILED_SENDS, failures.doubleValue());
+    return receipts.size();
+  }
+
+  private static double longestGapMillis(Set<Long> ascendingNanos, long killedNanos) {
+    var pauses = new Pauses(List.of(killedNanos));
+    ascendingNanos.forEach(nanos -> pauses.ok(nanos, nanos));
+    return Pauses.millis(pauses.pauses().get(0).longestGapNanos());
   }
 
   /**

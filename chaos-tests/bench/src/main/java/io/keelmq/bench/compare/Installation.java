@@ -83,7 +83,7 @@ final class Installation implements Alternation.Participant {
     servers =
         switch (contender.kind()) {
           case KEELMQ, KEELMQ_REMOTING, KEELMQ_SDK -> new KeelServers(contender, security);
-          case ROCKETMQ_HA, ROCKETMQ_HA_SYNC, ROCKETMQ_GRPC_HA ->
+          case ROCKETMQ_HA, ROCKETMQ_HA_SYNC, ROCKETMQ_GRPC_HA, ROCKETMQ_CONTROLLER ->
               RocketmqServers.start(contender, folder, secret);
           case KAFKA -> KafkaServers.start(contender, folder);
           case FLOOR -> FloorServers.start(contender, folder);
@@ -214,7 +214,19 @@ final class Installation implements Alternation.Participant {
     var setup =
         new Adapter.Setup(
             servers.endpoints(), servers.nameServers(), secret, topics, queues(), load);
-    var order = new Driver.Order(setup, createsTopics, seconds, messages, servers.pids());
+    boolean kills = load.goal() == Workload.Goal.KILL;
+    var order =
+        new Driver.Order(
+            setup,
+            createsTopics,
+            seconds,
+            messages,
+            kills ? List.of(servers.leaderPid()) : servers.pids());
+    if (kills) {
+      Measurement result = ask(order);
+      servers.restartKilled();
+      return result;
+    }
     if (!(servers instanceof KeelServers own)) {
       return ask(order);
     }

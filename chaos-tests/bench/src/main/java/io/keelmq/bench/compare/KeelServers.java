@@ -75,6 +75,18 @@ final class KeelServers implements Servers {
     return bed.pids(cluster.nodes().stream().filter(cluster::isRunning).toList());
   }
 
+  @Override
+  public long leaderPid() {
+    return cluster.pid(cluster.leader());
+  }
+
+  @Override
+  public void restartKilled() {
+    cluster.brokers().stream()
+        .filter(broker -> !cluster.isRunning(broker))
+        .forEach(cluster::startNode);
+  }
+
   /** The entries that the logs of all broker groups have applied so far. */
   long entries() {
     return bed.client().admin().clusterStatus().groups().stream()

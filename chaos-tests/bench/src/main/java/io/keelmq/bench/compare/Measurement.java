@@ -19,6 +19,7 @@ public record Measurement(Map<String, Double> figures, long messages, String err
   public static final String MEDIAN = "median_ms";
   public static final String P99 = "p99_ms";
   public static final String PAUSE = "pause_ms";
+  static final String DELIVERY_PAUSE = "delivery_pause_ms";
   public static final String SERVER_CPU = "server_cpu_us";
   static final String SWITCHES = "switches_per_message";
   static final String PER_ENTRY = "messages_per_entry";

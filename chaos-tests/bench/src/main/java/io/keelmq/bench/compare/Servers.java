@@ -1,5 +1,6 @@
 package io.keelmq.bench.compare;
 
+import java.io.IOException;
 import java.util.List;
 
 /** The brokers and name servers of a contender, once they run. */
@@ -15,11 +16,16 @@ interface Servers {
 
   List<Long> pids();
 
-  /** Servers that {@link Jvms} has started. */
-  record Foreign(String endpoints, String nameServers, List<Long> pids) implements Servers {
-
-    Foreign(String endpoints, List<Long> pids) {
-      this(endpoints, endpoints, pids);
-    }
+  /** The process of the broker that leads. */
+  default long leaderPid() throws IOException {
+    throw new UnsupportedOperationException("these servers have no failover");
   }
+
+  /** Starts the brokers whose processes have ended. */
+  default void restartKilled() throws IOException {
+    throw new UnsupportedOperationException("these servers have no failover");
+  }
+
+  /** Servers that {@link Jvms} has started. */
+  record Foreign(String endpoints, List<Long> pids) implements Servers {}
 }

@@ -23,6 +23,7 @@ public final class Standings {
           Measurement.MEDIAN,
           Measurement.P99,
           Measurement.PAUSE,
+          Measurement.DELIVERY_PAUSE,
           Measurement.SERVER_CPU,
           Measurement.SWITCHES,
           Measurement.PER_ENTRY);

@@ -41,7 +41,9 @@ public record Workload(
     /** The speed of new consumers that read what an asynchronous load has sent. */
     BACKLOG,
     /** The pause of sends when the leader is killed. */
-    FAILOVER
+    FAILOVER,
+    /** The pauses of a Remoting producer and a push consumer when the leader is killed. */
+    KILL
   }
 
   /** RocketMQ's types of messages. */
@@ -84,6 +86,7 @@ public record Workload(
       read      goal=BACKLOG
       leases    goal=BACKLOG bytes=256 consumer=PUSH
       failover  goal=FAILOVER
+      kill      goal=KILL threads=1 rate=100 consumer=PUSH
       100b      threads=64 bytes=100
       64kib     threads=64 bytes=65536
       2mib      threads=8 bytes=2097152
@@ -104,6 +107,11 @@ public record Workload(
     List<Workload> found = all.stream().filter(each -> each.name.equalsIgnoreCase(name)).toList();
     Arguments.require(!found.isEmpty(), "no load \"" + name + "\": expected one of " + all);
     return found.get(0);
+  }
+
+  /** Whether a broker is restarted, which is cold afterwards. */
+  boolean killsBroker() {
+    return goal == Goal.FAILOVER || goal == Goal.KILL;
   }
 
   /** Whether one thread sends as much as it can. */
