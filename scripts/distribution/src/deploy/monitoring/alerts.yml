@@ -49,6 +49,11 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} is below disk.min.free." }
+      - alert: KeelMQDiskSlow
+        expr: sum by (instance) (rate(keelmq_log_force_seconds_total[2m])) / sum by (instance) (rate(keelmq_log_forces_total[2m])) > 0.05
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: "An fsync of {{ $labels.instance }} takes more than 50 ms." }
       - alert: KeelMQClockOff
         expr: abs(keelmq_clock_seconds - timestamp(keelmq_clock_seconds)) > 2
         for: 5m

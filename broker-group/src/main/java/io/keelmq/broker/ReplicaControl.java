@@ -218,6 +218,11 @@ public interface ReplicaControl {
     return Set.of();
   }
 
+  /** The usual time of the latest fsyncs of the log; zero if it is not known. */
+  default Duration syncTime() {
+    return Duration.ZERO;
+  }
+
   /** Records a disk problem that a replica of the group reported. It is valid for some seconds. */
   default void heard(String node, DiskTrouble trouble) {
     // An implementation without storage needs no reports.

@@ -4,20 +4,23 @@ import io.keelmq.v1.GroupReplica;
 import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaStatus;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Who leads a broker group and who could, according to its replicas. Immutable.
  *
  * @param leader empty: unknown
- * @param candidates the voters that have caught up and whose disks are sound; empty if there is a
- *     problem
+ * @param candidates the voters that have caught up and whose disks are sound and not much slower
+ *     than that of another such voter; empty if there is a problem
  * @param problem why leadership must not be transferred now; empty: it can be
  */
 public record BrokerGroupLeadership(
@@ -29,6 +32,12 @@ public record BrokerGroupLeadership(
    * moment.
    */
   static final long MAX_LAG = 1_000;
+
+  /** From this time of an fsync on, a disk is slow. */
+  public static final Duration SLOW_SYNC = Duration.ofMillis(50);
+
+  /** So much faster must another disk be. Smaller differences come and go with the load. */
+  static final int FASTER_TIMES = 4;
 
   public BrokerGroupLeadership {
     candidates = Set.copyOf(candidates);
@@ -86,10 +95,31 @@ public record BrokerGroupLeadership(
   }
 
   private static Set<String> fit(List<ReplicaStatus> voters, ReplicaStatus leader) {
-    return voters.stream()
-        .filter(status -> leader.getCommittedIndex() - status.getAppliedIndex() <= MAX_LAG)
-        .filter(status -> !status.getSnapshotInstalling() && !status.getNotStanding())
+    return sound(voters, leader)
+        .filter(status -> sound(voters, leader).noneMatch(other -> isMuchSlower(status, other)))
         .map(ReplicaStatus::getNode)
         .collect(Collectors.toSet());
+  }
+
+  /** The voter with the fastest disk that could lead, if the leader's disk is much slower. */
+  public static Optional<ReplicaStatus> fasterThan(
+      ReplicaStatus leader, List<ReplicaStatus> voters) {
+    return sound(voters, leader)
+        .filter(status -> isMuchSlower(leader, status))
+        .min(Comparator.comparingLong(ReplicaStatus::getSyncMicros));
+  }
+
+  private static Stream<ReplicaStatus> sound(List<ReplicaStatus> voters, ReplicaStatus leader) {
+    return voters.stream()
+        .filter(status -> leader.getCommittedIndex() - status.getAppliedIndex() <= MAX_LAG)
+        .filter(
+            status ->
+                status.getReady() && !status.getSnapshotInstalling() && !status.getNotStanding());
+  }
+
+  private static boolean isMuchSlower(ReplicaStatus one, ReplicaStatus other) {
+    return one.getSyncMicros() >= TimeUnit.MICROSECONDS.convert(SLOW_SYNC)
+        && other.getSyncMicros() > 0
+        && one.getSyncMicros() >= FASTER_TIMES * other.getSyncMicros();
   }
 }

@@ -75,6 +75,33 @@ class BrokerGroupLeadershipTest {
     assertEquals(new BrokerGroupLeadership("g", "n1", Set.of("n1", "n2"), ""), probe());
   }
 
+  private Optional<String> fasterThanLeader(long... syncMillis) {
+    for (int i = 0; i < syncMillis.length; i++) {
+      long micros = syncMillis[i] * 1_000;
+      statuses.computeIfPresent(
+          "n" + (i + 1), (node, status) -> status.toBuilder().setSyncMicros(micros).build());
+    }
+    return BrokerGroupLeadership.fasterThan(statuses.get("n1"), List.copyOf(statuses.values()))
+        .map(ReplicaStatus::getNode);
+  }
+
+  @Test
+  void onlyASlowLeaderGivesWayAndOnlyToAMuchFasterDisk() {
+    assertEquals(Optional.of("n3"), fasterThanLeader(300, 20, 2));
+    assertEquals(Optional.empty(), fasterThanLeader(40, 1, 1));
+    assertEquals(Optional.empty(), fasterThanLeader(300, 100, 100));
+    assertEquals(Optional.empty(), fasterThanLeader(300, 0, 0));
+  }
+
+  @Test
+  void aVoterWithAMuchSlowerDiskCannotLead() {
+    fasterThanLeader(2, 2, 300);
+    assertEquals(Set.of("n1", "n2"), probe().candidates());
+
+    fasterThanLeader(200, 200, 300);
+    assertEquals(Set.of("n1", "n2", "n3"), probe().candidates());
+  }
+
   @Test
   void aSilentVoterIsAProblem() {
     statuses.remove("n3");

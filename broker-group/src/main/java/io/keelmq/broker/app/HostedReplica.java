@@ -14,6 +14,7 @@ import io.keelmq.broker.operate.peers.LevelWatch;
 import io.keelmq.broker.operate.peers.QuorumProbe;
 import io.keelmq.broker.operate.peers.RegistryAgent;
 import io.keelmq.broker.operate.peers.ReplicaReports;
+import io.keelmq.broker.operate.peers.SlowLeader;
 import io.keelmq.broker.replica.DamagedFolder;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.replica.RaftReplicaOptions;
@@ -313,8 +314,10 @@ final class HostedReplica {
     var joiner = new JoinAgent(port.routes(), open.membership(), identity.clientAddress(), peers);
     var joining = new BlockingPoll("join", servers.port(), 1, joiner::poll);
     var diskReports = new DiskReports(options.node(), name, open, open, peers);
-    var digests =
-        new DigestWatch(options.node(), open, open, new OwnStatus(identity, open, open), peers);
+    var status = new OwnStatus(identity, open, open);
+    var digests = new DigestWatch(options.node(), open, open, status, peers);
+    var slowLeader = SlowLeader.of(open, open, status, peers, servers.port().nanoClock());
+    var syncs = new BlockingPoll("slow-leader", servers.port(), 1, slowLeader::poll);
     var comparing = new BlockingPoll("digests", servers.port(), DigestWatch.ROUNDS, digests::poll);
     var levels = new LevelWatch(options.node(), open, open, peers);
     Metrics metrics = metrics();
@@ -333,6 +336,7 @@ final class HostedReplica {
     // Before the replica: the digest watch must not write into the folder after its next owner
     // opens it.
     step("stop comparing digests", LEAVE_WITHIN, comparing::close);
+    step("stop comparing disks", LEAVE_WITHIN, syncs::close);
     step("close the replica", CLOSE_WITHIN, () -> close(open));
     step("remove the metrics", LEAVE_WITHIN, () -> process.metrics().remove(metrics));
 
@@ -343,6 +347,7 @@ final class HostedReplica {
     port.opened().thenRun(registry::start);
     joining.start();
     comparing.start();
+    syncs.start();
     LOG.info(
         "group started group={} node={} role={}", name, options.node(), open.leadership().role());
   }

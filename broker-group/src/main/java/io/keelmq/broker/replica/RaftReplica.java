@@ -442,6 +442,11 @@ public final class RaftReplica implements Replica, ReplicaControl {
     return Optional.ofNullable(member).map(now -> now.storage().troubles()).orElse(Set.of());
   }
 
+  @Override
+  public Duration syncTime() {
+    return running().map(now -> now.storage().syncTime()).orElse(Duration.ZERO);
+  }
+
   /** Adds the metrics of this replica. They can be read in every stage, also after the end. */
   public void register(Metrics metrics) {
     new ReplicaMetrics(metrics, this, this::running)

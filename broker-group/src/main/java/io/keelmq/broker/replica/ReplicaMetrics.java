@@ -168,6 +168,10 @@ record ReplicaMetrics(
         "keelmq_log_force_seconds_total",
         "time spent in fsync of the commit log",
         () -> log.forceNanos() / NANOS_PER_SECOND);
+    gauge(
+        "keelmq_log_recent_force_seconds",
+        "usual time of the latest fsyncs of the commit log; 0 after too few of them",
+        member -> member.storage().syncTime().toNanos() / NANOS_PER_SECOND);
     metrics.counter(
         "keelmq_log_appended_bytes_total", "bytes appended to the commit log", log::appendedBytes);
     gauge(

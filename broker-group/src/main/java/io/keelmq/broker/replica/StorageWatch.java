@@ -9,6 +9,7 @@ import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.replica.datadir.BrokerGroupDisks;
 import io.keelmq.broker.replica.datadir.LogScrub;
+import io.keelmq.broker.replica.datadir.RecentForces;
 import io.keelmq.broker.replica.datadir.ReserveFile;
 import io.keelmq.broker.replica.datadir.StorageHealth;
 import io.keelmq.broker.replica.datadir.StorageLimits;
@@ -58,6 +59,7 @@ final class StorageWatch {
   private final ReserveFile reserve;
   private final LogScrub scrub;
   private final StorageHealth health;
+  private final RecentForces forces = new RecentForces();
   private final BrokerGroupDisks disks;
   private final TransferTargets successors;
   private final ExecutorService thread;
@@ -155,6 +157,11 @@ final class StorageWatch {
 
   StorageHealth health() {
     return health;
+  }
+
+  /** See {@link RecentForces#usual}. */
+  Duration syncTime() {
+    return forces.usual();
   }
 
   /** Another replica of the group has reported a problem with its disk. */
@@ -255,6 +262,7 @@ final class StorageWatch {
       // The disk was not measured yet. A free space of 0 bytes would refuse all sends.
       return;
     }
+    forces.poll(folder.log().stats().forces(), folder.log().stats().forceNanos());
     Leadership now = leadership.get();
     Measurement last = measured;
     health.evaluate(

@@ -14,7 +14,7 @@ class OpsPageFuzzTest {
 
     Fuzz.of(
             "keelmq_clock_seconds 1.79E9\nkeelmq_disk_free_bytes{group=\"g0\"} 5 17",
-            "keelmq_log_forces_total 30\nkeelmq_log_force_seconds_total 0.5",
+            "keelmq_log_recent_force_seconds 0.5",
             "keelmq_last_exit_out_of_memory{reason=\"heap\"} 1.0",
             "keelmq_problem{cause=\"" + problem + "\",consumer_group=\"g\",topic=\"t\"} 2")
         .text(

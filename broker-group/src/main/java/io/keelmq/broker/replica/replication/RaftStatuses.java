@@ -30,16 +30,18 @@ final class RaftStatuses {
         status.getRaftError() == RaftError.EPERM
             && (text.equals(NOT_LEADER) || text.startsWith(OTHER_TERM));
     return refused
-        ? new ProposalOutcome.NotProposed(Reason.NOT_LEADER, text)
+        ? new ProposalOutcome.NotProposed(Reason.NOT_LEADER, "this replica does not lead its group")
         : new ProposalOutcome.Unknown(status.getRaftError() + ": " + text);
   }
 
   private static ProposalOutcome busy(String text) {
     if (text.startsWith("Is transferring leadership")) {
-      return new ProposalOutcome.NotProposed(Reason.NOT_LEADER, text);
+      return new ProposalOutcome.NotProposed(
+          Reason.NOT_LEADER, "this replica is transferring its leadership");
     }
     if (text.startsWith("Node is busy") || text.endsWith("log manager is busy.")) {
-      return new ProposalOutcome.NotProposed(Reason.OVERLOADED, text);
+      return new ProposalOutcome.NotProposed(
+          Reason.OVERLOADED, "the leader's disk is behind with its log: try again shortly");
     }
     // Not one of the texts that 1.4.1 returns before appending.
     return new ProposalOutcome.Unknown(RaftError.EBUSY + ": " + text);

@@ -16,6 +16,7 @@ import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.StateDigest;
 import io.keelmq.v1.UnreachablePeer;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** The status that a replica reports. Thread-safe, stateless except for its ports. */
@@ -47,6 +48,7 @@ public record OwnStatus(ReportedIdentity identity, Replica replica, ReplicaContr
             .setLogLastIndex(status.logLastIndex())
             .setLogDurableIndex(status.logDurableIndex());
     answer.setLeaderSilentMillis(control.leaderSilentMillis());
+    answer.setSyncMicros(TimeUnit.MICROSECONDS.convert(control.syncTime()));
     answer.setRaftPortOpen(control.isRaftPortOpen());
     control.lag().ifPresent(lag -> answer.setLagMillis(lag.toMillis()));
     for (Unreachable peer : control.unreachable()) {

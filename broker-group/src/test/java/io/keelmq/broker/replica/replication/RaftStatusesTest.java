@@ -1,6 +1,7 @@
 package io.keelmq.broker.replica.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import com.alipay.sofa.jraft.Status;
@@ -45,6 +46,8 @@ class RaftStatusesTest {
 
   private static void assertRefused(Reason reason, RaftError error, String text) {
     var outcome = RaftStatuses.outcome(new Status(error, "%s", text));
-    assertEquals(reason, assertInstanceOf(ProposalOutcome.NotProposed.class, outcome).reason());
+    var refused = assertInstanceOf(ProposalOutcome.NotProposed.class, outcome);
+    assertEquals(reason, refused.reason());
+    assertFalse(refused.message().contains(text), "clients must not get JRaft's text");
   }
 }

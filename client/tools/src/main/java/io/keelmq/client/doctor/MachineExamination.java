@@ -48,7 +48,7 @@ final class MachineExamination {
                     Finding.warning(
                         Kind.SLOW_FSYNC,
                         node,
-                        text("an fsync of its log takes %.1f ms on average", millis),
+                        text("the latest fsyncs of its log took about %.1f ms each", millis),
                         "put data.dir on a dedicated disk whose write cache survives a power loss"));
               }
             });
@@ -92,7 +92,7 @@ final class MachineExamination {
     if (page.filter(reported -> reported.skewMillis().isPresent()).isEmpty()) {
       missing.add("its clock");
     }
-    if (page.filter(OpsPage::countsForces).isEmpty()) {
+    if (page.filter(reported -> reported.fsyncMillis().isPresent()).isEmpty()) {
       missing.add("fsync time");
     }
     if (page.filter(reported -> reported.diskFreeBytes().isPresent()).isEmpty()) {

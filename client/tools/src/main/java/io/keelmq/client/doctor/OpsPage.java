@@ -15,8 +15,7 @@ import java.util.regex.Pattern;
 public record OpsPage(List<String> lines, long askedMillis, long answeredMillis) {
 
   private static final String CLOCK = "keelmq_clock_seconds";
-  private static final String FORCES = "keelmq_log_forces_total";
-  private static final String FORCE_SECONDS = "keelmq_log_force_seconds_total";
+  private static final String RECENT_FORCE = "keelmq_log_recent_force_seconds";
   private static final String DISK_FREE = "keelmq_disk_free_bytes";
   private static final String DISK_REPAIRS = "keelmq_disk_repairs_total";
   private static final Pattern PROBLEM =
@@ -24,9 +23,6 @@ public record OpsPage(List<String> lines, long askedMillis, long answeredMillis)
           "keelmq_problem\\{cause=\"(\\w+)\".*consumer_group=\"([^\"]*)\".*topic=\"([^\"]*)\"} (\\S+)");
   private static final Pattern OUT_OF_MEMORY =
       Pattern.compile("keelmq_last_exit_out_of_memory\\{reason=\"(.*)\"}\\s+1(\\.0)?");
-
-  /** The mean of fewer fsyncs is not representative. */
-  private static final int MIN_FORCES = 20;
 
   private static final double MILLIS = 1e3;
   private static final Pattern LINE =
@@ -53,20 +49,9 @@ public record OpsPage(List<String> lines, long askedMillis, long answeredMillis)
     return OptionalDouble.of(Math.max(0, clock - answeredMillis));
   }
 
-  /** The mean time of an fsync since the broker started. Empty after too few of them. */
+  /** The usual time of the latest fsyncs of the slowest log. 0 after too few of them. */
   OptionalDouble fsyncMillis() {
-    OptionalDouble forces = sum(FORCES);
-    OptionalDouble seconds = sum(FORCE_SECONDS);
-    if (forces.isEmpty() || seconds.isEmpty()) {
-      return OptionalDouble.empty();
-    }
-    return forces.getAsDouble() < MIN_FORCES
-        ? OptionalDouble.empty()
-        : OptionalDouble.of(seconds.getAsDouble() * MILLIS / forces.getAsDouble());
-  }
-
-  boolean countsForces() {
-    return sum(FORCES).isPresent() && sum(FORCE_SECONDS).isPresent();
+    return values(RECENT_FORCE).stream().mapToDouble(seconds -> seconds * MILLIS).max();
   }
 
   /** The free bytes of the fullest disk, if there are several. */

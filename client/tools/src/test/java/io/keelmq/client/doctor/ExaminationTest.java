@@ -446,19 +446,11 @@ class ExaminationTest {
 
   @Test
   void slowFsync() {
-    cluster.metric("n1", "keelmq_log_force_seconds", "keelmq_log_force_seconds_total 80.0");
+    cluster.metric("n1", "keelmq_log_recent", "keelmq_log_recent_force_seconds 0.08");
 
     Finding found = only(cluster, Severity.WARNING, Kind.SLOW_FSYNC, "n1");
 
     assertTrue(found.found().contains("80.0 ms"), found::found);
-  }
-
-  @Test
-  void fewFsyncsReportNothing() {
-    cluster.metric("n1", "keelmq_log_force", "keelmq_log_forces_total 3.0");
-    cluster.pages.get("n1").add("keelmq_log_force_seconds_total 80.0");
-
-    assertEquals(List.of(), Examination.of(cluster.observation(), 1).findings());
   }
 
   @Test
@@ -486,11 +478,10 @@ class ExaminationTest {
 
     cluster.metric(
         "n1",
-        "keelmq_log_force",
-        "keelmq_log_forces_total 0.0",
-        "keelmq_log_forces_total{broker_group=\"g1\"} 100.0",
-        "keelmq_log_force_seconds_total 0.0",
-        "keelmq_log_force_seconds_total{broker_group=\"g1\"} 9.0");
+        "keelmq_log_recent",
+        "keelmq_log_recent_force_seconds NaN",
+        "keelmq_log_recent_force_seconds{broker_group=\"g1\"} 0.09",
+        "keelmq_log_recent_force_seconds{broker_group=\"g2\"} 0.001");
     Finding found = only(cluster, Severity.WARNING, Kind.SLOW_FSYNC, "n1");
 
     assertTrue(found.found().contains("90.0 ms"), found::found);

@@ -93,8 +93,7 @@ public final class SoundCluster {
               List.of(
                   "# HELP keelmq_clock_seconds the wall clock",
                   clock(0),
-                  "keelmq_log_forces_total 1000.0",
-                  "keelmq_log_force_seconds_total 2.5",
+                  "keelmq_log_recent_force_seconds 0.0025",
                   "keelmq_disk_free_bytes{disk=\"data\"} 2.0E11")));
     }
     statuses.get("n1").addPeers(PeerProgress.newBuilder().setPeerId("n2:1").setAlive(true));
