@@ -51,7 +51,8 @@ final class RemotingParts {
     pops = new RemotingPops(context, members, new SecureRandom().nextLong());
     pops.addTo(handlers);
     servers.add(pops);
-    var sends = new RemotingSends(context, members, new SecureRandom().nextLong() | 1);
+    var sends =
+        new RemotingSends(context, servers.producers(), members, new SecureRandom().nextLong() | 1);
     sends.addTo(handlers);
     sends.addTo(servers);
     closers.push(sends::close);

@@ -27,7 +27,7 @@ import java.util.concurrent.locks.Lock;
 public final class DirectAppend {
 
   /** Copying a larger entry for each follower is worth their own threads. */
-  private static final int SMALL_BYTES = 64 << 10;
+  private static final int SMALL_BYTES = 128 << 10;
 
   private final Node node;
   private final FollowerSends sends;

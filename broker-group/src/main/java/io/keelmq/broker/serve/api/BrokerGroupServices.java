@@ -23,6 +23,7 @@ import io.keelmq.broker.serve.publish.BatchSendsService;
 import io.keelmq.broker.serve.publish.ChecksService;
 import io.keelmq.broker.serve.publish.HeardChecks;
 import io.keelmq.broker.serve.publish.OwnerSend;
+import io.keelmq.broker.serve.publish.SingleSends;
 import io.keelmq.broker.serve.publish.TransactionChecks;
 import io.keelmq.broker.serve.read.ParkedReads;
 import io.keelmq.broker.serve.rpc.ForwardsService;
@@ -79,6 +80,7 @@ final class BrokerGroupServices {
       Accounts accounts,
       RocketmqOptions options,
       Executor readers,
+      SingleSends sends,
       Collection<Function<GrpcServers.Shared, GrpcServers.Protocol>> protocols,
       long originId) {
     this.context = context;
@@ -101,10 +103,11 @@ final class BrokerGroupServices {
     var consumerGroups = new SharedConsumerGroups(context, follower);
     var creator = new ConsumerGroupCreator(context, options, Optional.of(consumerGroups));
     this.streams =
-        new StreamsService(context, parked, planners, creator, readers, changes, checks, originId);
+        new StreamsService(
+            context, parked, planners, creator, readers, changes, checks, sends, originId);
     var shared =
         new GrpcServers.Shared(
-            context, identity, control, planners, checks, changes, consumerGroups);
+            context, identity, control, planners, checks, changes, consumerGroups, sends);
     this.protocols = protocols.stream().map(protocol -> protocol.apply(shared)).toList();
     add(ServerInterceptors.intercept(streams, new ConsumerDetails(context.port().clients())));
     add(

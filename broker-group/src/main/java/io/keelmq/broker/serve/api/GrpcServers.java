@@ -22,6 +22,8 @@ import io.keelmq.broker.serve.catalogue.SharedConsumerGroups;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.cluster.NetworkWatch;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
+import io.keelmq.broker.serve.publish.BrokerProducers;
+import io.keelmq.broker.serve.publish.SingleSends;
 import io.keelmq.broker.serve.publish.TransactionChecks;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
@@ -92,7 +94,8 @@ public final class GrpcServers {
       DeliveryPlanners planners,
       TransactionChecks checks,
       AdminChanges changes,
-      SharedConsumerGroups consumerGroups) {}
+      SharedConsumerGroups consumerGroups,
+      SingleSends sends) {}
 
   /** Another protocol on the same port, over the state of one broker group. */
   public interface Protocol {
@@ -330,6 +333,11 @@ public final class GrpcServers {
   /** The groups that this broker can reach. */
   public BrokerGroups groups() {
     return services.groups();
+  }
+
+  /** They store the single sends of all protocols. */
+  public BrokerProducers producers() {
+    return services.producers();
   }
 
   /** Creates the watch on the connections over which this broker forwards calls. */

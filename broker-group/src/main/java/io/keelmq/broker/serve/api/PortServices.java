@@ -7,6 +7,8 @@ import io.keelmq.broker.serve.admin.BrokerGroupHosting;
 import io.keelmq.broker.serve.cluster.CallsElsewhere;
 import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.broker.serve.cluster.ReachableBrokerGroups;
+import io.keelmq.broker.serve.publish.BrokerProducers;
+import io.keelmq.broker.serve.publish.SingleSends;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.LeadershipWatch;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
@@ -40,6 +43,9 @@ public final class PortServices {
   private final Accounts accounts;
   private final RandomGenerator random;
   private final ReachableBrokerGroups groups;
+  private final BrokerProducers producers;
+  private final SingleSends sends;
+  private final AtomicLong names = new AtomicLong();
   private final CallsElsewhere elsewhere;
   private final BrokerGroupDispatch dispatch;
   private final List<Function<GrpcServers.Shared, GrpcServers.Protocol>> protocols =
@@ -47,6 +53,7 @@ public final class PortServices {
   private BrokerGroupHosting hosting = BrokerGroupHosting.NONE;
   private RocketmqOptions options = RocketmqOptions.DEFAULTS;
   private volatile boolean stopped;
+  private volatile long originId;
 
   /**
    * @param firstGroup the group of calls that name none
@@ -68,6 +75,8 @@ public final class PortServices {
     this.accounts = accounts;
     this.random = random;
     this.groups = new ReachableBrokerGroups(firstGroup, routes, port, forwarder, new ApiStats());
+    this.producers = new BrokerProducers(groups, port, this::newName);
+    this.sends = new SingleSends(producers);
     this.elsewhere = new CallsElsewhere(groups, routes);
     this.dispatch = new BrokerGroupDispatch(firstGroup, elsewhere);
   }
@@ -104,10 +113,20 @@ public final class PortServices {
             stats,
             groups,
             port);
-    long originId = random.nextLong(1, Long.MAX_VALUE);
+    long groupOrigin = random.nextLong(1, Long.MAX_VALUE);
+    originId = groupOrigin;
     var services =
         new BrokerGroupServices(
-            context, identity, control, hosting, accounts, options, readers, protocols, originId);
+            context,
+            identity,
+            control,
+            hosting,
+            accounts,
+            options,
+            readers,
+            sends,
+            protocols,
+            groupOrigin);
     served.addGrantsFrom(services.planners()::earlyGrants);
     groups.add(context, control);
     services.start();
@@ -125,6 +144,15 @@ public final class PortServices {
 
   public ReachableBrokerGroups groups() {
     return groups;
+  }
+
+  public BrokerProducers producers() {
+    return producers;
+  }
+
+  /** A name that no other process and no other call uses. */
+  private String newName() {
+    return Long.toHexString(originId) + "-" + names.incrementAndGet();
   }
 
   /** See {@link GrpcServers#remove}. */

@@ -9,9 +9,9 @@ import io.keelmq.broker.serve.consume.ConsumerGroupCreator;
 import io.keelmq.broker.serve.consume.ConsumerListing;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.publish.BusyProducers;
-import io.keelmq.broker.serve.publish.OwnerSend;
 import io.keelmq.broker.serve.publish.PublishSession;
 import io.keelmq.broker.serve.publish.SendRun;
+import io.keelmq.broker.serve.publish.SingleSends;
 import io.keelmq.broker.serve.publish.TransactionChecks;
 import io.keelmq.broker.serve.read.MergedRead;
 import io.keelmq.broker.serve.read.ParkedReads;
@@ -52,6 +52,7 @@ import java.util.function.BiConsumer;
 final class StreamsService extends StreamsGrpc.StreamsImplBase {
 
   private final ServerContext context;
+  private final SingleSends sends;
   private final ClientLimits limits;
   private final ParkedReads parked;
   private final DeliveryPlanners planners;
@@ -80,11 +81,13 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
       Executor readers,
       AdminChanges changes,
       TransactionChecks checks,
+      SingleSends sends,
       long originId) {
     this.sessionIds = new AtomicLong(originId);
     this.changes = changes;
     this.checks = checks;
     this.context = context;
+    this.sends = sends;
     this.limits = context.port().clientLimits();
     this.parked = parked;
     this.planners = planners;
@@ -127,7 +130,7 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
             ? Optional.of(RpcError.shuttingDown())
             : RequestChecks.send(request, run.serialized().get(0));
     refusal.ifPresentOrElse(
-        why -> caller.onError(context.refuse(why)), () -> OwnerSend.start(context, run, caller));
+        why -> caller.onError(context.refuse(why)), () -> sends.start(context, run, caller));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.publish;
 
+import com.google.protobuf.UnknownFieldSet;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RequestChecks;
@@ -12,8 +13,12 @@ import io.keelmq.v1.SequencedBatch;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Stores a batch of a {@link BrokerProducer} on the leader. Immutable. */
-record BatchCall(ServerContext context, SequencedBatch request)
+/**
+ * Stores a batch of a {@link BrokerProducer} on the leader. Immutable.
+ *
+ * @param hasOnlyIds whether each send would be recognized in another call too
+ */
+record BatchCall(ServerContext context, SequencedBatch request, boolean hasOnlyIds)
     implements LeaderCall.AtLeader<BatchReceipt> {
 
   /** The call for a batch that another broker has forwarded. */
@@ -21,8 +26,20 @@ record BatchCall(ServerContext context, SequencedBatch request)
     Optional<RpcError> wrong =
         RequestChecks.open(request.getProducer()).or(() -> RequestChecks.batch(request.getBatch()));
     return wrong.isEmpty()
-        ? new BatchCall(context, request)
-        : done -> done.accept(new LeaderCall.Answer.Refused<>(wrong.get()));
+        ? new BatchCall(context, withKnownFields(request), false)
+        : LeaderCall.AtLeader.refusing(wrong.get());
+  }
+
+  /** The ids go into the log, where an unknown field would stop every replica. */
+  private static SequencedBatch withKnownFields(SequencedBatch request) {
+    if (request.getIdsCount() == 0) {
+      return request;
+    }
+    var known = request.toBuilder();
+    known
+        .getIdsBuilderList()
+        .forEach(id -> id.setUnknownFields(UnknownFieldSet.getDefaultInstance()));
+    return known.build();
   }
 
   @Override
@@ -32,6 +49,7 @@ record BatchCall(ServerContext context, SequencedBatch request)
         context,
         request.getProducer(),
         request.getBatch(),
+        request.getIdsList(),
         outcome -> done.accept(LeaderCall.answer(outcome, this::answer)));
   }
 
@@ -47,13 +65,13 @@ record BatchCall(ServerContext context, SequencedBatch request)
 
   /**
    * The sends of a refused batch are repeated in other calls. So after an unclear attempt, only a
-   * refusal counts that a late copy of the batch would get too.
+   * refusal counts that a late copy of the batch would get too, unless that copy can do no harm.
    */
   @Override
   public boolean isConclusive(Code refusal) {
     return switch (refusal) {
       case QUEUE_MOVED, TOPIC_NOT_FOUND, PRODUCER_UNKNOWN, SEQUENCE_GAP -> true;
-      default -> false;
+      default -> hasOnlyIds && LeaderCall.AtLeader.super.isConclusive(refusal);
     };
   }
 }

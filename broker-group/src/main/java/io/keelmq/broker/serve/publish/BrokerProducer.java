@@ -11,16 +11,20 @@ import io.keelmq.v1.SequencedBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A broker as a producer for one broker group. It puts the sends of all its connections into
- * batches. The state machine recognizes a repeated batch by its sequence number, so it stores no
- * message ids.
+ * batches. The state machine recognizes a repeated batch by its sequence number, so it stores only
+ * the message ids that senders or topics ask for.
  *
  * <p>A lane is in one batch at a time, so batches need no order among each other. Each batch in
  * flight therefore has a producer id of its own, and its refusal does not affect the others.
@@ -31,8 +35,14 @@ final class BrokerProducer {
 
   private static final Logger LOG = LoggerFactory.getLogger(BrokerProducer.class);
 
-  /** Batches in flight at which a batch that is not full waits. */
-  private static final int PARTIAL_WINDOW = 3;
+  /** Messages in flight at which a batch that is not full waits. */
+  private static final int FEW_MESSAGES = 3;
+
+  /** After a batch with this many sends, the next one waits for their senders. */
+  private static final int MANY_SENDS = 4;
+
+  /** The longest wait for them. */
+  private static final long PAUSE_MILLIS = 3;
 
   /** Batches in flight at which all wait. */
   private static final int FULL_WINDOW = 8;
@@ -63,6 +73,11 @@ final class BrokerProducer {
   private int fullBatchesInFlight;
   private int messagesInFlight;
 
+  /** Positive while batches wait for new sends. Read without the lock. */
+  private final AtomicInteger awaitedSends = new AtomicInteger();
+
+  private Future<?> endOfPause = CompletableFuture.completedFuture(null);
+
   BrokerProducer(Supplier<String> newIds) {
     this.newIds = newIds;
   }
@@ -78,6 +93,7 @@ final class BrokerProducer {
 
   /** Adds a lane to the next batch, which takes all sends that the lane has by then. */
   void add(ServerContext owner, Lane lane, int queue) {
+    lane.uses(this);
     synchronized (this) {
       group = owner;
       ready.add(new Ready(lane, queue));
@@ -89,15 +105,27 @@ final class BrokerProducer {
     onLoop(lane.loop(), this::startBatches);
   }
 
+  /** Called for each new send of a lane that uses this producer. */
+  void sendArrived(Lane lane) {
+    if (awaitedSends.get() > 0 && awaitedSends.decrementAndGet() == 0) {
+      synchronized (this) {
+        if (awaitedSends.get() <= 0) {
+          endOfPause.cancel(false);
+        }
+      }
+      onLoop(lane.loop(), this::startBatches);
+    }
+  }
+
   /**
-   * An entry costs the same whatever its size, so a few messages do not follow many: they wait for
-   * more. At low rates, no send waits for the disk write of another.
+   * An entry costs the same whatever its size, so under load the next batch grows until the
+   * previous one has ended. At low rates, no send waits for the disk write of another.
    */
   private boolean mayStart() {
     return !ready.isEmpty()
         && (fullBatchesInFlight > 0
             ? batchesInFlight < FULL_WINDOW
-            : batchesInFlight < PARTIAL_WINDOW && ready.size() + 1 >= messagesInFlight);
+            : messagesInFlight < FEW_MESSAGES && awaitedSends.get() <= 0);
   }
 
   private void startBatches() {
@@ -131,11 +159,8 @@ final class BrokerProducer {
   }
 
   private void start(Call call) {
-    var request =
-        SequencedBatch.newBuilder()
-            .setProducer(call.identity().producer())
-            .setBatch(call.batch().encode(call.identity().sequence()))
-            .build();
+    SequencedBatch request =
+        call.batch().encode(call.identity().producer(), call.identity().sequence());
     // The thread may be in the context of an earlier call whose response it has handled.
     Context.ROOT.run(
         () ->
@@ -144,14 +169,38 @@ final class BrokerProducer {
                 call.group().newWaitBudget(Context.ROOT),
                 BatchSendsGrpc.getSendSequencedMethod(),
                 request,
-                new BatchCall(call.group(), request),
+                new BatchCall(call.group(), request, call.batch().hasOnlyIds()),
                 Observers.of(receipt -> stored(call, receipt), failure -> failed(call, failure))));
   }
 
   private void stored(Call call, BatchReceipt receipt) {
+    pauseAfter(call);
     // First, so that the next batch has all lanes that have waited.
     call.batch().stored(receipt);
     ended(call, call.identity());
+  }
+
+  /**
+   * Most senders send again as soon as they have their receipts. Without a pause, the first few of
+   * them would make an entry, and the others would have to wait for its end.
+   */
+  private synchronized void pauseAfter(Call call) {
+    if (call.batch().sends() < MANY_SENDS || fullBatchesInFlight > 0) {
+      return;
+    }
+    endOfPause.cancel(false);
+    try {
+      endOfPause =
+          call.group().timer().schedule(this::endPause, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+      awaitedSends.set(call.batch().sends() * 3 / 4);
+    } catch (RejectedExecutionException stopped) {
+      awaitedSends.set(0);
+    }
+  }
+
+  private void endPause() {
+    awaitedSends.set(0);
+    startBatches();
   }
 
   private void failed(Call call, Throwable failure) {

@@ -5,16 +5,21 @@ import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Topic;
 import io.keelmq.route.TopicLayout;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A broker's {@link BrokerProducer} for each broker group that it has a replica of. Thread-safe.
  */
 public final class BrokerProducers {
+
+  private static final Logger LOG = LoggerFactory.getLogger(BrokerProducers.class);
 
   private final BrokerGroups groups;
   private final PortContext port;
@@ -46,8 +51,8 @@ public final class BrokerProducers {
    */
   boolean offer(SendLanes.Lane lane, TopicLayout layout, int position) {
     int queue = head(layout, position);
-    Optional<ServerContext> owner = owner(layout, queue).filter(groups::hosts);
-    if (owner.isEmpty() || !takesBatches(owner.get().replica().state(), layout.topic(), queue)) {
+    Optional<ServerContext> owner = owner(layout, queue);
+    if (owner.flatMap(group -> topicForBatches(group, layout, queue)).isEmpty()) {
       return false;
     }
     byGroup
@@ -57,12 +62,38 @@ public final class BrokerProducers {
   }
 
   /**
+   * Whether a batch can list the id of a send. Otherwise the leader has to look for a copy in
+   * another broker group, or the send is better off waiting for a leader within its own deadline.
+   */
+  boolean takesId(SendRun run, TopicLayout layout, int position) {
+    int queue = head(layout, position);
+    return owner(layout, queue)
+        .filter(group -> group.replica().leadership().leaderAddress().isPresent())
+        .flatMap(
+            group ->
+                topicForBatches(group, layout, queue)
+                    .filter(
+                        topic ->
+                            topic.version() == layout.version()
+                                && !new CopiesElsewhere(group, topic, queue).arePossible(run)))
+        .isPresent();
+  }
+
+  /**
    * If this replica knows the queue, the leader does. So a leader that refuses a batch for its
    * queue has closed that queue, and also refuses a copy of the batch that arrives late.
    */
-  private static boolean takesBatches(StateView replica, String topic, int queue) {
-    return replica.allows(Feature.BROKER_PRODUCERS)
-        && replica.caching().topic(topic).filter(known -> known.takes(queue)).isPresent();
+  private Optional<Topic> topicForBatches(ServerContext group, TopicLayout layout, int queue) {
+    try {
+      StateView state = group.replica().state();
+      return groups.hosts(group) && state.allows(Feature.BROKER_PRODUCERS)
+          ? state.caching().topic(layout.topic()).filter(known -> known.takes(queue))
+          : Optional.empty();
+    } catch (RuntimeException e) {
+      // A call of its own can still be forwarded, or report the error.
+      LOG.debug("the rows of a replica cannot be read", e);
+      return Optional.empty();
+    }
   }
 
   /** The broker group that has the queue at a position, or else the one with the catalogue. */

@@ -29,6 +29,11 @@ import java.util.stream.Stream;
  */
 record CopiesElsewhere(ServerContext here, Topic topic, int queue) {
 
+  /** Whether {@link #find} may have to ask. */
+  boolean arePossible(SendRun run) {
+    return topic.spread().isPresent() && spread().groups().size() > 1 && !headsToAsk(run).isEmpty();
+  }
+
   /** The receipt of the other group; empty if this group may store the send. */
   CompletableFuture<Optional<SendResponse>> find(SendRun run) {
     int own = spread().heads().indexOf(queue);
@@ -59,9 +64,9 @@ record CopiesElsewhere(ServerContext here, Topic topic, int queue) {
    * first: leaders that have not learned of a growth ask only that one.
    */
   private List<Integer> headsToAsk(SendRun run) {
+    Message message = run.request().getMessage();
     StateView state = here.replica().state();
     long nowMillis = state.applied().timeMillis() + state.timeline().offsetMillis();
-    Message message = run.request().getMessage();
     Stream<Integer> earlier =
         topic.growths().stream()
             .filter(growth -> growth.isRecent(nowMillis))

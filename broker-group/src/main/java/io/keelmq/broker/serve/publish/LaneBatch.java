@@ -4,9 +4,12 @@ import io.keelmq.broker.serve.publish.SendLanes.Lane;
 import io.keelmq.broker.serve.publish.SendLanes.Waiting;
 import io.keelmq.v1.Batch;
 import io.keelmq.v1.BatchReceipt;
+import io.keelmq.v1.OpenProducer;
 import io.keelmq.v1.Run;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendResponse;
+import io.keelmq.v1.SequencedBatch;
+import io.keelmq.v1.log.SendId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -53,6 +56,9 @@ final class LaneBatch {
   /** A loop gets all its answers in one task, so that those of a connection share a flush. */
   private final Map<Executor, List<Place>> placesByLoop = new LinkedHashMap<>();
 
+  private final List<SendId> ids = new ArrayList<>();
+  private String lastClientId = "";
+  private int sendCount;
   private int bytes;
   private int messages;
 
@@ -60,24 +66,41 @@ final class LaneBatch {
   void add(Lane lane, int number) {
     List<Waiting> sends = lane.takeForBatch();
     parts.add(new Part(lane, sends));
+    sendCount += sends.size();
     var queue = new Queue(lane.topic(), number);
     List<Place> places = placesByLoop.computeIfAbsent(lane.loop(), first -> new ArrayList<>());
     for (Waiting send : sends) {
       GrowingRun run = runFor(queue, send.run());
       places.add(new Place(send, run, run.records.size()));
+      if (send.run().hasClientId()) {
+        addId(send, run);
+      }
       run.records.addAll(send.run().serialized());
       bytes += send.run().bytes();
       messages += send.run().count();
     }
   }
 
+  private void addId(Waiting send, GrowingRun run) {
+    SendRequest request = send.run().request();
+    ids.add(
+        SendId.newBuilder()
+            .setRun(run.index)
+            .setSkipped(run.records.size())
+            .setClientId(request.getClientId().equals(lastClientId) ? "" : request.getClientId())
+            .setMessageId(request.getMessage().getMessageId())
+            .setTopicVersion(send.topicVersion)
+            .build());
+    lastClientId = request.getClientId();
+  }
+
   private GrowingRun runFor(Queue queue, SendRun send) {
     // A delayed message that is due gets its offset at once, so later ones must follow its run.
-    GrowingRun run = send.isPlain() ? open.get(queue) : null;
+    GrowingRun run = send.isPending() ? null : open.get(queue);
     if (run == null) {
       run = new GrowingRun(runs.size(), queue, send.request());
       runs.add(run);
-      open.put(queue, send.isPlain() ? run : null);
+      open.put(queue, send.isPending() ? null : run);
     }
     return run;
   }
@@ -87,16 +110,24 @@ final class LaneBatch {
     return bytes >= FULL_BYTES || messages >= SendLanes.MAX_MESSAGES;
   }
 
+  int sends() {
+    return sendCount;
+  }
+
   int messages() {
     return messages;
   }
 
-  Batch encode(long sequence) {
+  boolean hasOnlyIds() {
+    return ids.size() == sendCount;
+  }
+
+  SequencedBatch encode(OpenProducer producer, long sequence) {
     var batch = Batch.newBuilder().setSequence(sequence);
     for (GrowingRun run : runs) {
       batch.addRuns(run.encode());
     }
-    return batch.build();
+    return SequencedBatch.newBuilder().setProducer(producer).setBatch(batch).addAllIds(ids).build();
   }
 
   void stored(BatchReceipt receipt) {

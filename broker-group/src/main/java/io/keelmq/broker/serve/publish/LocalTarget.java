@@ -13,9 +13,11 @@ import io.keelmq.v1.OpenProducer;
 import io.keelmq.v1.Run;
 import io.keelmq.v1.log.ProducerSequence;
 import io.keelmq.v1.log.RunHeader;
+import io.keelmq.v1.log.SendId;
 import io.keelmq.v1.log.SendMessages;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** Proposes a producer's batches to this replica's log. Immutable. */
@@ -35,11 +37,15 @@ final class LocalTarget implements PublishTarget {
 
   @Override
   public void publish(PendingBatch batch, int copy) {
-    propose(context, producer, batch.batch(), outcome -> report(batch, copy, outcome));
+    propose(context, producer, batch.batch(), List.of(), outcome -> report(batch, copy, outcome));
   }
 
   static void propose(
-      ServerContext leader, OpenProducer producer, Batch batch, Consumer<ProposalOutcome> done) {
+      ServerContext leader,
+      OpenProducer producer,
+      Batch batch,
+      List<SendId> ids,
+      Consumer<ProposalOutcome> done) {
     var runs = new ArrayList<RunHeader>(batch.getRunsCount());
     var records = new ArrayList<ByteBuffer>(batch.getRunsCount());
     for (Run run : batch.getRunsList()) {
@@ -58,7 +64,7 @@ final class LocalTarget implements PublishTarget {
             .setProducerId(producer.getProducerId())
             .setEpoch(producer.getEpoch())
             .setSequence(batch.getSequence());
-    var send = SendMessages.newBuilder().setProducer(sequence).addAllRuns(runs);
+    var send = SendMessages.newBuilder().setProducer(sequence).addAllRuns(runs).addAllIds(ids);
     CountedSend.propose(leader, send.build(), records, done);
   }
 

@@ -116,7 +116,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     if (queue == Spread.MOVING && !request.hasQueue()) {
       done.accept(new LeaderCall.Answer.NotDone<>(MOVING));
     } else if (topic.takes(queue)
-        && topic.spread().filter(spread -> spread.groups().size() > 1).isPresent()) {
+        && sends.stream().anyMatch(new CopiesElsewhere(context, topic, queue)::arePossible)) {
       proposeUnlessElsewhere(topic, queue, done);
     } else {
       propose(queue, OptionalLong.of(topic.version()), noCopies(), done);

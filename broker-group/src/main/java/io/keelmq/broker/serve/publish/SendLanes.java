@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.publish;
 
 import com.google.common.collect.Lists;
+import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.common.Observers;
 import io.keelmq.common.StatusDetails;
@@ -12,24 +13,23 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.Consumer;
 
 /**
- * Stores the sends of one connection in their order. Each queue has a lane, and a lane has sends in
- * only one call at a time, so that no forwarding, election or move can reorder them. The sends that
- * arrive during a call share the next one.
+ * Stores the sends of each client in their order. Each of its queues has a lane, and a lane has
+ * sends in only one call at a time, so that no forwarding, election or move can reorder them. The
+ * sends that arrive during a call share the next one.
  *
  * <p>That call is usually a batch of the {@link BrokerProducer}. A lane makes a call of its own,
- * with message ids, if its sends have ids or compressed bodies, or if its queue moves.
+ * with message ids, if a batch cannot take its sends or has been refused, or if its queue moves.
  *
- * <p>Thread-safe: its lock guards the waiting sends. The port limits their number and their bytes.
+ * <p>Thread-safe: its lock guards the waiting sends. The caller limits their number and their
+ * bytes.
  */
 public final class SendLanes {
-
-  private static final Logger LOG = LoggerFactory.getLogger(SendLanes.class);
 
   /** The most that a lane puts into one call, unless a single send is larger. */
   static final int MAX_BYTES = 1 << 20;
@@ -46,19 +46,23 @@ public final class SendLanes {
   /** A send without a result. */
   static final class Waiting {
     final CompletableFuture<SendResponse> stored = new CompletableFuture<>();
+    final long topicVersion;
     private final long sinceNanos;
+    private final Optional<Consumer<StreamObserver<SendResponse>>> ownCall;
     private SendRun run;
     private Company company;
 
-    private Waiting(SendRun run, long sinceNanos) {
+    private Waiting(
+        SendRun run,
+        long topicVersion,
+        long sinceNanos,
+        Company company,
+        Optional<Consumer<StreamObserver<SendResponse>>> ownCall) {
       this.run = run;
+      this.topicVersion = topicVersion;
       this.sinceNanos = sinceNanos;
-      boolean fitsBatch =
-          !run.hasClientId()
-              && run.compressed().isEmpty()
-              && run.bytes() <= MAX_BYTES
-              && run.count() <= MAX_MESSAGES;
-      this.company = fitsBatch ? Company.ALL_LANES : Company.OWN_LANE;
+      this.company = company;
+      this.ownCall = ownCall;
     }
 
     SendRun run() {
@@ -66,7 +70,7 @@ public final class SendLanes {
     }
   }
 
-  private record Key(String topic, int position) {}
+  private record Key(String client, String topic, int position) {}
 
   private final BrokerProducers producers;
   private final Executor loop;
@@ -89,8 +93,35 @@ public final class SendLanes {
    * @return completes on the loop
    */
   public CompletableFuture<SendResponse> store(SendRun run, TopicLayout layout, int position) {
-    var send = new Waiting(run, producers.port().now());
-    var key = new Key(layout.topic(), position);
+    return store(new Key("", layout.topic(), position), run, layout, Optional.empty());
+  }
+
+  /**
+   * The same for clients that share these lanes, and give each send an id.
+   *
+   * @param ownCall stores the send if no batch does. Later sends do not wait for its end
+   */
+  CompletableFuture<SendResponse> store(
+      SendRun run,
+      TopicLayout layout,
+      int position,
+      Consumer<StreamObserver<SendResponse>> ownCall) {
+    var key = new Key(run.request().getClientId(), layout.topic(), position);
+    return store(key, run, layout, Optional.of(ownCall));
+  }
+
+  private CompletableFuture<SendResponse> store(
+      Key key,
+      SendRun run,
+      TopicLayout layout,
+      Optional<Consumer<StreamObserver<SendResponse>>> ownCall) {
+    boolean fitsBatch =
+        run.compressed().isEmpty()
+            && run.bytes() <= MAX_BYTES
+            && run.count() <= MAX_MESSAGES
+            && (!run.hasClientId() || producers.takesId(run, layout, key.position()));
+    Company company = fitsBatch ? Company.ALL_LANES : Company.OWN_LANE;
+    var send = new Waiting(run, layout.version(), producers.port().now(), company, ownCall);
     Lane lane;
     boolean wasIdle;
     synchronized (this) {
@@ -109,6 +140,10 @@ public final class SendLanes {
     }
     if (wasIdle) {
       lane.proceed();
+    }
+    BrokerProducer producer = lane.producer;
+    if (producer != null) {
+      producer.sendArrived(lane);
     }
     return send.stored;
   }
@@ -134,6 +169,9 @@ public final class SendLanes {
     /** The layout that the newest send has found. */
     private volatile TopicLayout layout;
 
+    /** Null until the lane has joined a batch. */
+    private volatile BrokerProducer producer;
+
     private Lane(Key key) {
       this.key = key;
     }
@@ -146,6 +184,10 @@ public final class SendLanes {
       return loop;
     }
 
+    void uses(BrokerProducer next) {
+      producer = next;
+    }
+
     /** Finds a call for the first waiting send, or ends the lane if there is none. */
     void proceed() {
       boolean joinsBatch;
@@ -156,18 +198,8 @@ public final class SendLanes {
         }
         joinsBatch = line.element().company == Company.ALL_LANES;
       }
-      if (!joinsBatch || !offerToProducer()) {
+      if (!joinsBatch || !producers.offer(this, layout, key.position())) {
         BrokerProducer.onLoop(loop, this::call);
-      }
-    }
-
-    private boolean offerToProducer() {
-      try {
-        return producers.offer(this, layout, key.position());
-      } catch (RuntimeException e) {
-        // The lane must not stay without a call, which can still be forwarded or report the error.
-        LOG.debug("the rows of a replica cannot be read", e);
-        return false;
       }
     }
 
@@ -199,6 +231,11 @@ public final class SendLanes {
     /** Makes a call of this lane alone, which follows the queue to another broker group. */
     private void call() {
       List<Waiting> sends = take(Company.OWN_LANE);
+      if (sends.get(0).ownCall.isPresent()) {
+        sends.forEach(send -> send.ownCall.orElseThrow().accept(Observers.completing(send.stored)));
+        proceed();
+        return;
+      }
       for (Waiting send : sends) {
         send.run = send.run.hasClientId() ? send.run : send.run.from(producers.newClientId());
       }
@@ -221,7 +258,7 @@ public final class SendLanes {
       }
       List<SendRun> others = sends.stream().skip(1).map(Waiting::run).toList();
       // One run costs less than several, and only the first one's id is stored.
-      return first.isPlain() && others.stream().allMatch(SendRun::isPlain)
+      return sends.stream().noneMatch(send -> send.run.isPending() || send.run.hasContentId())
           ? first.joinedWith(others)
           : first.followedBy(others);
     }

@@ -160,12 +160,9 @@ public record SendRun(
     return request.getClientId().startsWith(CONTENT_ID);
   }
 
-  /** Whether it is one run that needs neither a content id nor a pending row. */
-  public boolean isPlain() {
-    return later.isEmpty()
-        && !hasContentId()
-        && request.getDeliverAtMillis() == 0
-        && !request.getHalf();
+  /** Whether it is delayed or half. */
+  boolean isPending() {
+    return request.getDeliverAtMillis() != 0 || request.getHalf();
   }
 
   Optional<RpcError> check() {

@@ -100,7 +100,7 @@ final class MessagingService extends MessagingServiceGrpc.MessagingServiceImplBa
     this.groups = groups;
     this.wall = wall;
     this.checkStreams = checkStreams;
-    this.sends = new SendHandler(shared.context(), served.topics(), options, wall);
+    this.sends = new SendHandler(shared.context(), shared.sends(), served.topics(), options, wall);
     this.held = new HeldHandler(served, groups, shared.changes());
     this.routes =
         new RouteHandler(

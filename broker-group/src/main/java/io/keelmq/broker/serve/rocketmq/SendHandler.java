@@ -2,8 +2,8 @@ package io.keelmq.broker.serve.rocketmq;
 
 import io.grpc.stub.StreamObserver;
 import io.keelmq.access.SenderMark;
-import io.keelmq.broker.serve.publish.OwnerSend;
 import io.keelmq.broker.serve.publish.SendRun;
+import io.keelmq.broker.serve.publish.SingleSends;
 import io.keelmq.broker.serve.rocketmq.wire.CallerChecks;
 import io.keelmq.broker.serve.rocketmq.wire.HeldHandle;
 import io.keelmq.broker.serve.rocketmq.wire.MessageChecks;
@@ -46,13 +46,19 @@ public final class SendHandler {
   static final int MAX_BATCH = 256;
 
   private final ServerContext context;
+  private final SingleSends sends;
   private final TopicLookup topics;
   private final RocketmqOptions options;
   private final InstantSource wall;
 
   SendHandler(
-      ServerContext context, TopicLookup topics, RocketmqOptions options, InstantSource wall) {
+      ServerContext context,
+      SingleSends sends,
+      TopicLookup topics,
+      RocketmqOptions options,
+      InstantSource wall) {
     this.context = context;
+    this.sends = sends;
     this.topics = topics;
     this.options = options;
     this.wall = wall;
@@ -135,7 +141,7 @@ public final class SendHandler {
     var batch = new Batch(request.getMessagesList(), caller);
     for (int i = 0; i < request.getMessagesCount(); i++) {
       SendRequest send = translate(from, layout.topic(), request.getMessages(i));
-      OwnerSend.start(context, SendRun.of(SenderMark.marked(user, send)), batch.of(i));
+      sends.start(context, SendRun.of(SenderMark.marked(user, send)), batch.of(i));
     }
   }
 

@@ -64,6 +64,7 @@ public final class ReplyMapper {
       case TOO_MANY_LITE_NAMES -> Code.TOO_MANY_LITE_NAMES;
       case TOO_MANY_LITE_SUBSCRIPTIONS -> Code.TOO_MANY_LITE_SUBSCRIPTIONS;
       case TOPIC_CHANGED,
+          REPEAT_IN_BATCH,
           NEWER_THAN_PREVIEW,
           ACCESS_CHANGED,
           NOT_CONVERTIBLE,

@@ -287,9 +287,11 @@ public final class BrokerState {
   private Outcome dispatch(LogEntryInfo entry, PlacedCommand placed) {
     LogCommand command = placed.command();
     return switch (command.getCommandCase()) {
-      case SEND_MESSAGES ->
-          sends.apply(
-              entry, command.getSendMessages(), placed.runs(), takeOrdinals(placed.runs().size()));
+      case SEND_MESSAGES -> {
+        var send = command.getSendMessages();
+        int ordinals = Math.max(placed.runs().size(), send.getIdsCount());
+        yield sends.apply(entry, send, placed.runs(), takeOrdinals(ordinals));
+      }
       case ADOPT_MESSAGE_IDS -> {
         var adopt = command.getAdoptMessageIds();
         yield sends.adopt(entry, adopt, takeOrdinals(adopt.getIdsCount()));

@@ -126,6 +126,9 @@ public final class CommandLevels {
   }
 
   private static int send(SendMessages send) {
+    if (send.getIdsCount() > 0) {
+      return Feature.BROKER_PRODUCERS.level();
+    }
     boolean hasBatchId = false;
     for (int i = 0; i < send.getRunsCount(); i++) {
       RunHeader run = send.getRuns(i);

@@ -168,7 +168,10 @@ public enum Feature {
   /** The messages of a name in a lite topic are deleted when the name expires. */
   DELETED_LITE_MESSAGES(7),
 
-  /** Brokers forward the sends of their clients in batches with sequence numbers. */
+  /**
+   * Brokers forward the sends of their clients in batches with sequence numbers, which can list
+   * ids.
+   */
   BROKER_PRODUCERS(7),
 
   /** The clients of a namespace stay with their topic when a topic is created or deleted. */

@@ -51,7 +51,9 @@ public enum Rejection {
   /** The state of the group's members does not allow the change. */
   MEMBERSHIP(40),
   /** The group has not reached the feature level that the command needs. */
-  FEATURE_LEVEL(41);
+  FEATURE_LEVEL(41),
+  /** A batch lists the id of a message that is stored already, or lists one twice. */
+  REPEAT_IN_BATCH(42);
 
   private final int code;
 

@@ -58,8 +58,8 @@ public record Sends(
 
   /**
    * @param runs those of the command, with their positions
-   * @param firstOrdinal the first of consecutive numbers, one for each run, that no other message
-   *     id of the entry has
+   * @param firstOrdinal the first of consecutive numbers, one for each run or listed id, that no
+   *     other message id of the entry has
    */
   public Outcome apply(LogEntryInfo entry, SendMessages command, List<Run> runs, int firstOrdinal) {
     var send = new Send(command, runs);
@@ -76,7 +76,7 @@ public record Sends(
       return wrong.get();
     }
     return send.command().hasProducer()
-        ? appendBatch(entry, send, send.command().getProducer(), topics)
+        ? appendBatch(entry, send, send.command().getProducer(), topics, firstOrdinal)
         : appendById(entry, send, topics, firstOrdinal);
   }
 
@@ -156,16 +156,21 @@ public record Sends(
   }
 
   private Outcome appendBatch(
-      LogEntryInfo entry, Send send, ProducerSequence batch, Map<String, Topic> topics) {
+      LogEntryInfo entry,
+      Send send,
+      ProducerSequence batch,
+      Map<String, Topic> topics,
+      int firstOrdinal) {
     var waiting = new ArrayList<String>();
     for (var run : send.runs()) {
       if (held.waits(entry, run.placing())) {
         waiting.add(run.topic());
       }
     }
-    Optional<Outcome> full = held.checkCapacity(waiting);
-    if (full.isPresent()) {
-      return full.get();
+    var ids = new BatchIds(messageIds, entry, send.command().getIdsList(), send.runs(), topics);
+    Optional<Outcome> wrong = ids.check().or(() -> held.checkCapacity(waiting));
+    if (wrong.isPresent()) {
+      return wrong.get();
     }
     var effects = new ArrayList<Effect>(send.runs().size());
     var firstOffsets = new ArrayList<Long>(send.runs().size());
@@ -177,6 +182,7 @@ public record Sends(
     }
     var stored = new Reply.Stored(queues(send), firstOffsets, orNone(names), false);
     producers.remember(entry, batch, stored);
+    ids.remember(firstOrdinal, firstOffsets, names);
     return new Outcome(stored, effects);
   }
 
@@ -342,8 +348,7 @@ public record Sends(
       if (send.command().hasClientId()
           && send.command().hasTopicVersion()
           && send.command().getTopicVersion() != topic.version()) {
-        return failedCheck(
-            Rejection.TOPIC_CHANGED, "topic " + topic.name() + " has changed: send it again");
+        return topicChanged(topic);
       }
       boolean isRepeat =
           send.command().hasClientId()
@@ -359,6 +364,11 @@ public record Sends(
       }
     }
     return Optional.empty();
+  }
+
+  static Optional<Outcome> topicChanged(Topic topic) {
+    return failedCheck(
+        Rejection.TOPIC_CHANGED, "topic " + topic.name() + " has changed: send it again");
   }
 
   private static Optional<Outcome> checkIds(Send send) {
@@ -381,7 +391,7 @@ public record Sends(
     return Optional.empty();
   }
 
-  private static Optional<Outcome> checkId(String clientId, String messageId) {
+  static Optional<Outcome> checkId(String clientId, String messageId) {
     if (clientId.isEmpty() || clientId.length() > Limits.MAX_CLIENT_ID) {
       return invalid("client id: expected 1 to " + Limits.MAX_CLIENT_ID + " characters");
     }

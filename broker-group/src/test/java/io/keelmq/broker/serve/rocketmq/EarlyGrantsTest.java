@@ -302,7 +302,8 @@ class EarlyGrantsTest {
   private int proposeSend(String id) {
     cluster.group.pauseApply(true);
     long before = cluster.group.queuedSends();
-    sdk.asyncCalls().sendMessage(send(id), new Discarded<>());
+    // A second send of one client would wait for the first.
+    new TestSdk(cluster, 0, "sender-" + id).asyncCalls().sendMessage(send(id), new Discarded<>());
     cluster.runUntil(() -> cluster.group.queuedSends() > before);
     cluster.advance(Duration.ZERO);
     return cluster.group.queued();

@@ -6,11 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.stub.MetadataUtils;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.rocketmq.v2.AckMessageRequest;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.server.Timing;
@@ -135,7 +138,12 @@ class ForwardStreamTest {
   @Test
   void clientsCallsOnTheStreamAreStoredOnceAcrossAnElection() {
     cluster.group.pauseApply(true);
-    var stub = StreamsGrpc.newFutureStub(cluster.channel(1));
+    // Sends that name their broker group do not join a batch, so each is a call on the stream.
+    var headers = new Metadata();
+    headers.put(BrokerGroupHeader.KEY, "g0");
+    var stub =
+        StreamsGrpc.newFutureStub(cluster.channel(1))
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     var calls = IntStream.range(0, 50).mapToObj(i -> stub.send(request("m" + i))).toList();
     cluster.runUntil(() -> cluster.group.queuedSends() == calls.size());
 

@@ -118,7 +118,7 @@ final class Broker {
     services.add(consumers);
     pops.addTo(handlers);
     services.add(pops);
-    var sends = new RemotingSends(context, noMembers(), unique);
+    var sends = new RemotingSends(context, services.producers(), noMembers(), unique);
     sends.addTo(handlers);
     return services;
   }

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.remoting.send;
 
 import io.keelmq.broker.serve.api.GrpcServers;
+import io.keelmq.broker.serve.publish.BrokerProducers;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.remoting.Handlers;
@@ -20,11 +21,14 @@ public final class RemotingSends {
   /**
    * @param originId random, not 0, unique to this process
    */
-  public RemotingSends(RemotingContext context, ClientDirectory members, long originId) {
+  public RemotingSends(
+      RemotingContext context, BrokerProducers producers, ClientDirectory members, long originId) {
     var origins = new Origins(originId);
     this.inflation = new Inflation(context.port().batches(), context.port().scheduler());
     this.checks = new ProducerGroupChecks(context, members);
-    this.sends = new SendFrameHandler(context, new SendTopics(context, origins), inflation, checks);
+    this.sends =
+        new SendFrameHandler(
+            context, producers, new SendTopics(context, origins), inflation, checks);
     this.pending = new PendingHandler(context, origins);
     this.replies = new ReplyHandler(context, members);
     this.service = new ConnectedProducersService(context, checks);

@@ -57,10 +57,13 @@ final class SendFrameHandler implements Handler {
   private final ProducerGroupChecks checks;
 
   SendFrameHandler(
-      RemotingContext context, SendTopics topics, Inflation inflation, ProducerGroupChecks checks) {
+      RemotingContext context,
+      BrokerProducers producers,
+      SendTopics topics,
+      Inflation inflation,
+      ProducerGroupChecks checks) {
     this.context = context;
-    this.producers =
-        new BrokerProducers(context.groups(), context.port(), topics.origins()::nextText);
+    this.producers = producers;
     this.topics = topics;
     this.inflation = inflation;
     this.checks = checks;

@@ -85,7 +85,7 @@ final class SendCluster {
     var consumers = new RemotingConsumers(context, members, new Random(node)::nextLong);
     consumers.addTo(handlers);
     server.add(consumers);
-    var part = new RemotingSends(context, members, node + 1);
+    var part = new RemotingSends(context, server.producers(), members, node + 1);
     part.addTo(handlers);
     part.addTo(server);
     services.add(

@@ -1,0 +1,84 @@
+package io.keelmq.broker.serve.publish;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import io.grpc.Context;
+import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.serve.rpc.LeaderForwarder;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.common.Observers;
+import io.keelmq.route.TopicLayout;
+import io.keelmq.v1.SendRequest;
+import io.keelmq.v1.SendResponse;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Stores the sends that come as single gRPC calls, of RocketMQ's SDKs and of {@code Streams.Send}.
+ * They join the batches of the {@link BrokerProducer} with their ids. Thread-safe.
+ */
+public final class SingleSends {
+
+  /** A cancelled call leaves its send in a lane, so the limits of open calls do not bound them. */
+  private static final long MAX_WAITING_BYTES = 8 << 20;
+
+  /** The objects of a waiting send. */
+  private static final int OVERHEAD_BYTES = 1 << 10;
+
+  private final SendLanes lanes;
+  private final AtomicLong waitingBytes = new AtomicLong();
+
+  public SingleSends(BrokerProducers producers) {
+    // A call does not know its event loop. Tasks run on the thread that adds them, in turn.
+    this.lanes =
+        new SendLanes(
+            producers, MoreExecutors.newSequentialExecutor(MoreExecutors.directExecutor()));
+  }
+
+  /**
+   * Starts a valid call. The caller is answered once. Does not block.
+   *
+   * @param here the broker group that the client has called
+   */
+  public void start(ServerContext here, SendRun run, StreamObserver<SendResponse> caller) {
+    Optional<TopicLayout> layout = here.groups().topic(run.request().getTopic());
+    if (layout.isEmpty()
+        || LeaderForwarder.namesGroup()
+        || waitingBytes.get() > MAX_WAITING_BYTES) {
+      OwnerSend.start(here, run, caller);
+      return;
+    }
+    // Carries the deadline and the user of the call.
+    Context call = Context.current();
+    // The message waits both as an object and as bytes.
+    long bytes = 2L * run.bytes() + OVERHEAD_BYTES;
+    waitingBytes.addAndGet(bytes);
+    var unused =
+        lanes
+            .store(
+                run,
+                layout.get(),
+                position(run.request(), layout.get()),
+                result -> call.run(() -> OwnerSend.start(here, run, result)))
+            .whenComplete(
+                (response, failure) -> {
+                  waitingBytes.addAndGet(-bytes);
+                  if (failure == null) {
+                    Observers.respond(caller, response);
+                  } else {
+                    caller.onError(failure);
+                  }
+                });
+  }
+
+  /** Returns a negative number for a queue that takes no messages. */
+  private static int position(SendRequest send, TopicLayout layout) {
+    if (!send.hasQueue()) {
+      return HeadChoice.position(send, layout);
+    }
+    int position = layout.heads() - 1;
+    while (position >= 0 && layout.head(position).orElse(-1) != send.getQueue()) {
+      position--;
+    }
+    return position;
+  }
+}

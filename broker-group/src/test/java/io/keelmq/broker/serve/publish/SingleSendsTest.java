@@ -1,0 +1,123 @@
+package io.keelmq.broker.serve.publish;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.keelmq.broker.serve.api.testing.ApiCluster;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.v1.Message;
+import io.keelmq.v1.SendRequest;
+import io.keelmq.v1.SendResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SingleSendsTest {
+
+  private final ApiCluster cluster = new ApiCluster(1, 3);
+
+  @BeforeEach
+  void createTopic() {
+    cluster.group.raised();
+    cluster.createTopic("t", 1);
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void sendsThatWaitShareOneRunAndAreRecognized(int node) {
+    List<Future<SendResponse>> calls = sendWhileApplyWaits(node, "a", "b", "c", "d");
+    cluster.group.pauseApply(false);
+
+    assertEquals(List.of("0", "1", "2", "3"), results(calls));
+    assertEquals(List.of(1, 3), runSizes());
+    assertEquals(List.of("2 again"), results(List.of(send(2, "c"))));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aRepeatDoesNotFailOrReorderTheOthersInItsBatch(int node) {
+    List<Future<SendResponse>> calls = sendWhileApplyWaits(node, "a", "b", "a", "c", "b");
+    cluster.group.pauseApply(false);
+
+    assertEquals(List.of("0", "1", "0 again", "2", "1 again"), results(calls));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aRepeatInABatchSurvivesAnElection(int node) {
+    cluster.await(send(node, "a"));
+    List<Future<SendResponse>> calls = sendWhileApplyWaits(node, "a", "b");
+
+    cluster.group.elect(2);
+    cluster.group.pauseApply(false);
+
+    assertEquals(List.of("0 again", "1"), results(calls));
+  }
+
+  @Test
+  void theSendersOfALargeBatchShareTheNextOne() {
+    List<Future<SendResponse>> calls = sendWhileApplyWaits(0, "a", "b", "c", "d", "e");
+    cluster.group.pauseApply(false);
+    results(calls);
+
+    results(List.of(send(0, "f"), send(0, "g"), send(0, "h")));
+
+    assertEquals(List.of(1, 4, 3), runSizes());
+  }
+
+  @Test
+  void aSendDoesNotWaitLongForSendersThatDoNotReturn() {
+    List<Future<SendResponse>> calls = sendWhileApplyWaits(0, "a", "b", "c", "d", "e");
+    cluster.group.pauseApply(false);
+    results(calls);
+
+    Future<SendResponse> alone = send(0, "f");
+    cluster.advance(Duration.ofMillis(4));
+
+    assertTrue(alone.isDone());
+  }
+
+  private List<Integer> runSizes() {
+    StateView state = cluster.group.state();
+    return state.runs(state.topic("t").orElseThrow().id(), 0, 0, 99).stream()
+        .map(StateRecords.StoredRun::count)
+        .toList();
+  }
+
+  private List<Future<SendResponse>> sendWhileApplyWaits(int node, String... ids) {
+    cluster.group.pauseApply(true);
+    var calls = new ArrayList<Future<SendResponse>>();
+    for (String id : ids) {
+      calls.add(send(node, id));
+      cluster.advance(Duration.ofMillis(50));
+    }
+    return calls;
+  }
+
+  private Future<SendResponse> send(int node, String id) {
+    var message = Message.newBuilder().setMessageId(id).setBody(ByteString.copyFromUtf8(id));
+    return cluster
+        .futureStreams(node)
+        .send(SendRequest.newBuilder().setClientId("c").setTopic("t").setMessage(message).build());
+  }
+
+  private List<String> results(List<Future<SendResponse>> calls) {
+    return calls.stream()
+        .map(cluster::await)
+        .map(stored -> stored.getOffset() + (stored.getDuplicate() ? " again" : ""))
+        .toList();
+  }
+}
