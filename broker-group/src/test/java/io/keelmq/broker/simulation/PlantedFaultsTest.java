@@ -48,17 +48,26 @@ class PlantedFaultsTest {
     Tampering fault = faultAgainst(promise);
 
     Optional<Violation> found =
-        promise == Promise.ONE_LEASE
-            ? Runs.find(
-                promise.name(),
-                Scenario.leaderChanges().with(fault),
-                promise,
-                SimulationTest.FEW_SEEDS)
-            : Runs.find(
-                promise.name(),
-                Scenario.everything().with(fault),
-                promise,
-                SimulationTest.MANY_SEEDS);
+        switch (promise) {
+          case ONE_LEASE ->
+              Runs.find(
+                  promise.name(),
+                  Scenario.leaderChanges().with(fault),
+                  promise,
+                  SimulationTest.FEW_SEEDS);
+          case TRUE_RETENTION ->
+              Runs.find(
+                  promise.name(),
+                  Scenario.deadLetters().with(fault),
+                  promise,
+                  SimulationTest.FEW_SEEDS);
+          default ->
+              Runs.find(
+                  promise.name(),
+                  Scenario.everything().with(fault),
+                  promise,
+                  SimulationTest.MANY_SEEDS);
+        };
 
     assertTrue(found.isPresent(), "no seed of the build breaks " + promise);
   }
@@ -124,7 +133,7 @@ class PlantedFaultsTest {
                 ? Commands.of(
                     TestCommands.clientMessageIds("c" + proposals.incrementAndGet()).toBuilder()
                         .addAllRuns(send.getSendMessages().getRunsList()))
-                : send);
+                : Commands.of(send.getSendMessages().toBuilder().clearIds()));
   }
 
   /** Each batch becomes the first one of a producer of its own. */

@@ -71,6 +71,24 @@ record Scenario(
         Tampering.NONE);
   }
 
+  /**
+   * Dead letters arise in several broker groups while their retention changes, and nothing fails.
+   */
+  static Scenario deadLetters() {
+    return new Scenario(
+        EnumSet.of(
+            Action.SEND,
+            Action.DEAD_LETTER,
+            Action.SET_RETENTION,
+            Action.ADD_GROUP,
+            Action.MOVE_TOPIC),
+        false,
+        FaultRates.NONE,
+        EnumSet.noneOf(Habit.class),
+        EnumSet.allOf(Promise.class),
+        Tampering.NONE);
+  }
+
   /** Topics change, and nothing fails: each broker group can learn of a start in another one. */
   static Scenario slowConnects() {
     return new Scenario(

@@ -57,6 +57,12 @@ class SimulationTest {
     Runs.pass(Scenario.slowConnects(), seed, "startsOnceInAllBrokerGroups");
   }
 
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("fewSeeds")
+  void sharesTheRetentionOfDeadLetters(long seed) {
+    Runs.pass(Scenario.deadLetters(), seed, "sharesTheRetentionOfDeadLetters");
+  }
+
   /** The first seed has found a second copy. */
   static LongStream growthSeeds() {
     return LongStream.of(Seeds.series(30, Seeds.rounds(FEW_SEEDS, 300)));

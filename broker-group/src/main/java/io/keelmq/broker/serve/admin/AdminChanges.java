@@ -76,14 +76,16 @@ public final class AdminChanges {
       Optional<Origin> origin,
       LogCommand command,
       Function<Reply, Optional<R>> response) {
-    return group
-        .propose(origin.orElse(Origin.getDefaultInstance()), command)
-        .map(
-            reply ->
-                response
-                    .apply(reply)
-                    .<Answer<R>>map(Answer.Final::new)
-                    .orElseGet(() -> new Answer.Refused<>(ReplyMapper.unexpected(reply))));
+    return converting(group.propose(origin.orElse(Origin.getDefaultInstance()), command), response);
+  }
+
+  static <R> AtLeader<R> converting(AtLeader<Reply> call, Function<Reply, Optional<R>> response) {
+    return call.map(
+        reply ->
+            response
+                .apply(reply)
+                .<Answer<R>>map(Answer.Final::new)
+                .orElseGet(() -> new Answer.Refused<>(ReplyMapper.unexpected(reply))));
   }
 
   /** Returns what is wrong with a group's filter retention time, if anything is. */

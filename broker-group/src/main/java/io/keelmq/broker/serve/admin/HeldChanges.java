@@ -1,11 +1,13 @@
 package io.keelmq.broker.serve.admin;
 
 import io.grpc.stub.StreamObserver;
+import io.keelmq.broker.Proposal;
 import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.Reply;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.EndTransactionRequest;
 import io.keelmq.v1.EndTransactionResponse;
@@ -14,8 +16,11 @@ import io.keelmq.v1.RecallRequest;
 import io.keelmq.v1.RecallResponse;
 import io.keelmq.v1.StreamsGrpc;
 import io.keelmq.v1.log.EndTransaction;
+import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.RecallMessage;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Decides pending messages at the leader of the broker group that has them, for every protocol. The
@@ -49,24 +54,39 @@ public final class HeldChanges {
         caller);
   }
 
+  /**
+   * @param mayWait as in {@link Proposal}
+   */
   public static void endTransaction(
       ServerContext holder,
       String topic,
       HeldName message,
       boolean commit,
+      boolean mayWait,
       StreamObserver<EndTransactionResponse> caller) {
+    LogCommand command =
+        Commands.of(
+            EndTransaction.newBuilder()
+                .setTopic(topic)
+                .setHeld(message.id().toProto())
+                .setCommit(commit));
     // Without an origin: the state machine remembers its decisions for longer than its replies, and
     // there may be more decisions than it can keep replies for.
+    LeaderCall.AtLeader<Reply> proposed =
+        done ->
+            holder
+                .replica()
+                .propose(
+                    new Proposal(
+                        Optional.empty(),
+                        command,
+                        List.of(),
+                        outcome ->
+                            done.accept(LeaderCall.answer(outcome, LeaderCall.Answer.Final::new)),
+                        OptionalLong.empty(),
+                        mayWait));
     LeaderCall.AtLeader<EndTransactionResponse> decide =
-        AdminChanges.propose(
-            holder,
-            Optional.empty(),
-            Commands.of(
-                EndTransaction.newBuilder()
-                    .setTopic(topic)
-                    .setHeld(message.id().toProto())
-                    .setCommit(commit)),
-            ReplyMapper::decided);
+        AdminChanges.converting(proposed, ReplyMapper::decided);
     LeaderCall.start(
         holder,
         StreamsGrpc.getEndTransactionMethod(),

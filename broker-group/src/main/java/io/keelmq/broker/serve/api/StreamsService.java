@@ -187,7 +187,12 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
         request.getHeldId(),
         (holder, message) ->
             HeldChanges.endTransaction(
-                holder, request.getTopic(), message, request.getCommit(), caller));
+                holder,
+                request.getTopic(),
+                message,
+                request.getCommit(),
+                /* mayWait= */ false,
+                caller));
   }
 
   /** Changes a pending message in the broker group that has it. */

@@ -111,7 +111,7 @@ public record Settling<R>(
    */
   private boolean settle(boolean complete, Consumer<LeaderCall.Answer<R>> done) {
     StateView state = context.replica().state();
-    List<KnownTarget> known = known(state);
+    List<KnownTarget> known = known(state.caching());
     if (known.isEmpty() || (!complete && known.size() < targets.size() && !haveAll(known))) {
       return false;
     }

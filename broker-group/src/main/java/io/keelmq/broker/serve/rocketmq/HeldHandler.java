@@ -138,6 +138,7 @@ record HeldHandler(ServiceContext served, ServedBrokerGroups groups, AdminChange
         topic,
         handle.held(),
         commit,
+        /* mayWait= */ false,
         caller.converting(
             response -> EndTransactionResponse.newBuilder().setStatus(Statuses.OK).build()));
   }

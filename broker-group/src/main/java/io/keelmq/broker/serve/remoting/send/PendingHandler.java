@@ -65,7 +65,9 @@ record PendingHandler(RemotingContext context, Origins origins) {
     request.permit().require(Need.topic(handle.topic(), Action.PUB));
     ServerContext holder = holder(handle);
     return RemotingErrors.<EndTransactionResponse>future(
-            done -> HeldChanges.endTransaction(holder, handle.topic(), handle.held(), commit, done))
+            done ->
+                HeldChanges.endTransaction(
+                    holder, handle.topic(), handle.held(), commit, /* mayWait= */ true, done))
         .thenApply(ended -> Answer.OK);
   }
 
