@@ -68,7 +68,7 @@ class AllocationTest {
    * For one call of {@code Streams.Send} to the leader. Its share of an entry varies, so this
    * figure has a wider margin.
    */
-  private static final Cost SINGLE_SEND = new Cost(41_000, 11_000);
+  private static final Cost SINGLE_SEND = new Cost(24_500, 10_300);
 
   private static final int SEND_MESSAGE = 10;
   private static final int SINGLE_SENDS_IN_FLIGHT = 250;
