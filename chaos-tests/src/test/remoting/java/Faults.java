@@ -111,7 +111,10 @@ final class Faults implements TransactionListener {
   private void run(Consumers consumers) throws Exception {
     loadJsonCodec();
     transactions.setTransactionListener(this);
-    for (DefaultMQProducer each : List.of(producer, normalSends, delayedSends, transactions)) {
+    var bursts = new DefaultMQProducer(name("pipelined"));
+    var pipelined = new PipelinedSends(bursts, name("pipelined"));
+    for (DefaultMQProducer each :
+        List.of(producer, normalSends, delayedSends, transactions, bursts)) {
       each.setSendMsgTimeout(TIMEOUT_MILLIS);
       configured(each).start();
     }
@@ -122,6 +125,7 @@ final class Faults implements TransactionListener {
             every(50, this::shared),
             every(50, this::ordered),
             every(200, this::async),
+            every(100, pipelined::burst),
             every(200, this::delayed),
             every(200, this::transaction));
     System.out.println("open");

@@ -196,6 +196,8 @@ public final class SdkLoad implements AutoCloseable {
   public void createTopics(String name, Client kind) {
     if (isRemoting(name)) {
       TOPICS.keySet().forEach(topic -> createTopic(prefix(name) + "-" + topic, TopicType.MIXED));
+      // Without deduplication, its sends have no ids.
+      createTopic(prefix(name) + "-pipelined", TopicType.NORMAL);
       return;
     }
     TOPICS.forEach((topic, type) -> createTopic(name + "-" + topic, type));

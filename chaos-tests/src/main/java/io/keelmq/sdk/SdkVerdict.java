@@ -103,6 +103,9 @@ public final class SdkVerdict {
   private final List<Long> sendMillis = new ArrayList<>();
   private final Set<String> printed = new HashSet<>();
   private final List<String> broken = new ArrayList<>();
+  private final Set<String> pipelined = new HashSet<>();
+  private String lastSeries = "";
+  private long lastOffset;
   private long sent;
   private long pushedAgain;
 
@@ -187,6 +190,9 @@ public final class SdkVerdict {
                     .formatted(name, reader.owed.size(), examples(reader.owed.stream().sorted())));
           }
         });
+    pipelined.stream()
+        .filter(key -> !stored.containsKey(key))
+        .forEach(key -> all.add("acknowledged and not in the log: " + key));
     recalled.stream()
         .filter(arrived::containsKey)
         .forEach(key -> all.add("recalled and delivered: " + key));
@@ -251,9 +257,22 @@ public final class SdkVerdict {
       readers.get(words[1]).add(words[2]);
     } else if (words.length == 2 && words[0].equals("restart")) {
       restarts.merge(words[1], 1L, Long::sum);
+    } else if (words.length == 4 && words[0].equals("pipelined")) {
+      pipelined(words[1], words[2], Long.parseLong(words[3]));
     } else {
       printed.add(line);
     }
+  }
+
+  /** The acknowledged sends of a series are printed in the order in which they were written. */
+  private void pipelined(String series, String key, long offset) {
+    if (series.equals(lastSeries) && offset <= lastOffset) {
+      broken.add("stored before an earlier send of its connection: " + key);
+    }
+    lastSeries = series;
+    lastOffset = offset;
+    pipelined.add(key);
+    calls.merge("send-pipelined", 1L, Long::sum);
   }
 
   private void called(Call call) {

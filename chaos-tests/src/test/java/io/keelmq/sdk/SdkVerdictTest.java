@@ -94,6 +94,17 @@ class SdkVerdictTest {
   }
 
   @Test
+  void reportsPipelinedSendsThatAreSwappedOrLost() {
+    List.of("0\ta\t5", "0\tb\t7", "1\tc\t1", "1\td\t0").forEach(its -> line("pipelined\t" + its));
+
+    assertEquals(
+        List.of(
+            "stored before an earlier send of its connection: d",
+            "acknowledged and not in the log: b"),
+        broken(Map.of("a", 1, "c", 1, "d", 1)));
+  }
+
+  @Test
   void reportsALostMessage() {
     call("send-normal", "normal-0", "ok");
 
