@@ -125,11 +125,13 @@ public final class Comparison {
 
   private void warmUp(Installation installation, List<Workload> loads) {
     if (warmUpSeconds > 0) {
-      // Many small requests: the code that runs once for a request takes longest to be compiled.
-      warmUp(installation, Workload.named("sync"), warmUpSeconds / 2);
+      // The code that runs once for a request, or for a log entry, takes longest to be compiled.
+      // One sender makes the most entries, and leaves a core to the compilers.
+      warmUp(installation, Workload.named("single"), warmUpSeconds / 2);
+      warmUp(installation, Workload.named("sync"), warmUpSeconds / 4);
       loads.stream()
           .filter(installation::supports)
-          .forEach(load -> warmUp(installation, load, warmUpSeconds / 2 / loads.size()));
+          .forEach(load -> warmUp(installation, load, warmUpSeconds / 4 / loads.size()));
     }
   }
 
