@@ -189,10 +189,11 @@ final class BrokerProducer {
       return;
     }
     endOfPause.cancel(false);
+    // First, because the timer may end the pause at once.
+    awaitedSends.set(call.batch().sends() * 3 / 4);
     try {
       endOfPause =
           call.group().timer().schedule(this::endPause, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-      awaitedSends.set(call.batch().sends() * 3 / 4);
     } catch (RejectedExecutionException stopped) {
       awaitedSends.set(0);
     }

@@ -15,16 +15,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A broker's {@link BrokerProducer} for each broker group that it has a replica of. Thread-safe.
+ * A broker's {@link BrokerProducer}s for each broker group that it has a replica of. Thread-safe.
  */
 public final class BrokerProducers {
 
   private static final Logger LOG = LoggerFactory.getLogger(BrokerProducers.class);
 
+  /** Sends without ids have their own batches, which no repeat and no limit of ids can fail. */
+  private record Key(String group, boolean hasIds) {}
+
   private final BrokerGroups groups;
   private final PortContext port;
   private final Supplier<String> newIds;
-  private final Map<String, BrokerProducer> byGroup = new ConcurrentHashMap<>();
+  private final Map<Key, BrokerProducer> producers = new ConcurrentHashMap<>();
 
   /**
    * @param newIds names that no process has used
@@ -49,14 +52,14 @@ public final class BrokerProducers {
    *
    * @return false if the lane has to make a call of its own
    */
-  boolean offer(SendLanes.Lane lane, TopicLayout layout, int position) {
+  boolean offer(SendLanes.Lane lane, TopicLayout layout, int position, boolean hasIds) {
     int queue = head(layout, position);
     Optional<ServerContext> owner = owner(layout, queue);
     if (owner.flatMap(group -> topicForBatches(group, layout, queue)).isEmpty()) {
       return false;
     }
-    byGroup
-        .computeIfAbsent(owner.get().group(), first -> new BrokerProducer(newIds))
+    producers
+        .computeIfAbsent(new Key(owner.get().group(), hasIds), first -> new BrokerProducer(newIds))
         .add(owner.get(), lane, queue);
     return true;
   }

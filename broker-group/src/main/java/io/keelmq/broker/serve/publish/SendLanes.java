@@ -191,14 +191,16 @@ public final class SendLanes {
     /** Finds a call for the first waiting send, or ends the lane if there is none. */
     void proceed() {
       boolean joinsBatch;
+      boolean hasId;
       synchronized (SendLanes.this) {
         if (line.isEmpty()) {
           lanes.remove(key, this);
           return;
         }
         joinsBatch = line.element().company == Company.ALL_LANES;
+        hasId = line.element().run.hasClientId();
       }
-      if (!joinsBatch || !producers.offer(this, layout, key.position())) {
+      if (!joinsBatch || !producers.offer(this, layout, key.position(), hasId)) {
         BrokerProducer.onLoop(loop, this::call);
       }
     }

@@ -4,6 +4,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
+import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.common.Observers;
 import io.keelmq.route.TopicLayout;
@@ -11,12 +12,16 @@ import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.SendResponse;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stores the sends that come as single gRPC calls, of RocketMQ's SDKs and of {@code Streams.Send}.
  * They join the batches of the {@link BrokerProducer} with their ids. Thread-safe.
  */
 public final class SingleSends {
+
+  private static final Logger LOG = LoggerFactory.getLogger(SingleSends.class);
 
   /** A cancelled call leaves its send in a lane, so the limits of open calls do not bound them. */
   private static final long MAX_WAITING_BYTES = 8 << 20;
@@ -58,7 +63,7 @@ public final class SingleSends {
                 run,
                 layout.get(),
                 position(run.request(), layout.get()),
-                result -> call.run(() -> OwnerSend.start(here, run, result)))
+                result -> call.run(() -> startAlone(here, run, result)))
             .whenComplete(
                 (response, failure) -> {
                   waitingBytes.addAndGet(-bytes);
@@ -68,6 +73,17 @@ public final class SingleSends {
                     caller.onError(failure);
                   }
                 });
+  }
+
+  /** An exception would leave the lane of the send without a call. */
+  private static void startAlone(
+      ServerContext here, SendRun run, StreamObserver<SendResponse> result) {
+    try {
+      OwnerSend.start(here, run, result);
+    } catch (RuntimeException defect) {
+      LOG.error("a send failed", defect);
+      result.onError(here.refuse(RpcError.internal(defect)));
+    }
   }
 
   /** Returns a negative number for a queue that takes no messages. */

@@ -3,10 +3,12 @@ package io.keelmq.broker.serve.remoting.send;
 import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.remoting.message.MessageProperties;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.TopicType;
@@ -18,10 +20,16 @@ import io.keelmq.rocketmq.v2.SendMessageRequest;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.testing.RemotingTestClient.Received;
+import io.keelmq.v1.SendRequest;
+import io.keelmq.v1.SendResponse;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -80,6 +88,25 @@ class ReachedLimitsTest {
   }
 
   @Test
+  void theLimitOfIdsDoesNotFailASendThatWaitsBesideOneWithAnId() {
+    limit("message-ids", 10_000);
+    IntStream.range(0, 10).forEach(this::storeThousandIds);
+    Map<String, String> fields = Map.of("topic", "a", "queueId", "0");
+    cluster.group.pauseApply(true);
+    IntStream.range(0, 3).forEach(inFlight -> client.send(10, fields, new byte[1]));
+    cluster.brokers.runUntil(() -> cluster.group.queuedSends() > 0);
+
+    Future<SendResponse> refused = sendWithId("refused");
+    int withoutId = client.send(10, fields, new byte[1]);
+    cluster.brokers.advance(Duration.ofMillis(50));
+    cluster.group.pauseApply(false);
+
+    assertEquals("3", client.response(withoutId).field("queueOffset"));
+    cluster.brokers.runUntil(refused::isDone);
+    assertThrows(ExecutionException.class, refused::get);
+  }
+
+  @Test
   void aFurtherGroupCannotPoll() {
     var poll = ReceiveMessageRequest.newBuilder().setBatchSize(1);
     poll.getGroupBuilder().setName("new");
@@ -119,6 +146,21 @@ class ReachedLimitsTest {
     String renewed = lock("old", "c1", "a", "b").text();
     assertTrue(renewed.contains("\"a\"") && !renewed.contains("\"b\""), renewed);
     assertEquals("{\"lockOKMQSet\":[]}", lock("old", "c2", "a").text());
+  }
+
+  private void storeThousandIds(int batch) {
+    var send = TestCommands.producerSequence("filler-" + batch, 0, 1).toBuilder();
+    send.addRunsBuilder().setTopic("c").setCount(1_000).setRecordBytes(1_000);
+    for (int i = 0; i < 1_000; i++) {
+      send.addIdsBuilder().setSkipped(i).setClientId("c").setMessageId(batch + "/" + i);
+    }
+    cluster.group.apply(Commands.of(send), ByteBuffer.allocate(1_000));
+  }
+
+  private Future<SendResponse> sendWithId(String id) {
+    var request = SendRequest.newBuilder().setClientId("c").setTopic("b");
+    request.getMessageBuilder().setMessageId(id);
+    return cluster.brokers.futureStreams(1).send(request.build());
   }
 
   private void limit(String name, long value) {
