@@ -355,17 +355,17 @@ class PolledLeasesTest {
     assertEquals(Code.OK, acked.getEntries(0).getStatus().getCode());
   }
 
-  /** A leader that is restarted transfers its leadership, and stops a moment later. */
+  /** Another copy of the poll stands for a response that is on its way from the leader. */
   @Test
   void aBrokerThatStopsFetchesWhatItsPollsWereGranted() throws InterruptedException {
+    var copy = asForwardedTo(0).poll(kept().setAttemptId("a1"));
+    cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == 1);
+    var poll = sdk(1).poll(kept().setAttemptId("a1"));
+    cluster.runUntil(() -> cluster.stats(0).parkedConsumers.sum() == 2);
     sdk(0).send("t", "m1");
-    receiveUntold(kept().setAttemptId("a1"));
-    cluster.group.elect(-1);
-    var poll = sdk(0).poll(kept().setAttemptId("a1"));
-    awaitEarlierCalls(0);
+    assertEquals(List.of("m1"), cluster.await(copy).ids());
 
-    cluster.group.elect(1);
-    cluster.server(0).stop(Duration.ZERO);
+    cluster.server(1).stop(Duration.ZERO);
 
     assertEquals(List.of("m1"), cluster.await(poll).ids());
   }
