@@ -215,7 +215,7 @@ class ArchitectureTest {
           client.cli.topics             route v1
           client.consume                client client.route common route v1
           client.definitions            access client client.json common route v1
-          client.doctor                 client common v1
+          client.doctor                 client common route v1
           client.json                   remoting
           client.migrate                client client.migrate.copy client.migrate.pending
           client.migrate                client.migrate.rocketmq client.migrate.source route v1

@@ -24,7 +24,24 @@ final class AddressExamination {
       examine(observation, someAreRemote, route, "raft", route.getRaftAddress(), findings);
       examine(observation, someAreRemote, route, "ops", route.getOpsAddress(), findings);
     }
+    observation.replicas().stream()
+        .map(replica -> Observation.heldAddressOf(replica.route()))
+        .distinct()
+        .forEach(address -> examineHeld(observation, address, findings));
     return findings;
+  }
+
+  private static void examineHeld(Observation observation, String address, List<Finding> findings) {
+    AddressSeen seen = observation.addresses().get(address);
+    if (seen != null && !seen.problem().isEmpty()) {
+      findings.add(
+          Finding.warning(
+              Kind.ADDRESS_UNREACHABLE,
+              "cluster",
+              "has the stable address %s, which this machine cannot connect to: %s"
+                  .formatted(address, seen.problem()),
+              "check that keepalived runs on the brokers' machines, and that no firewall blocks the port"));
+    }
   }
 
   private static void examine(

@@ -64,11 +64,20 @@ public record Observation(
     return Optional.ofNullable(pages.get(route.getOpsAddress()));
   }
 
-  /** The client, Raft and ops addresses of a replica, without empty ones. */
+  /** The client, Raft, ops and held addresses of a replica, without empty ones. */
   static List<String> addressesOf(ReplicaRoute route) {
-    return Stream.of(route.getClientAddress(), route.getRaftAddress(), route.getOpsAddress())
+    return Stream.of(
+            route.getClientAddress(),
+            route.getRaftAddress(),
+            route.getOpsAddress(),
+            heldAddressOf(route))
         .filter(address -> !address.isEmpty())
         .toList();
+  }
+
+  /** The stable address if the brokers hold it themselves; otherwise empty. */
+  static String heldAddressOf(ReplicaRoute route) {
+    return route.getHoldsStableAddress() ? route.getStableAddress() : "";
   }
 
   static Optional<HostPort> parsed(String address) {

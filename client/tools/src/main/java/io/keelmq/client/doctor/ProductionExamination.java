@@ -2,6 +2,7 @@ package io.keelmq.client.doctor;
 
 import io.keelmq.client.ClusterStatus;
 import io.keelmq.client.KeelException;
+import io.keelmq.route.RouteTable;
 import io.keelmq.v1.ServerDescription;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -45,6 +46,14 @@ public final class ProductionExamination {
                 "has fewer than three replicas",
                 "add brokers with `keelmq cluster add`"));
       }
+    }
+    if (status.groups().stream()
+        .anyMatch(group -> RouteTable.stableAddressOf(group.route()).isEmpty())) {
+      findings.add(
+          gap(
+              "cluster",
+              "has no stable address, so RocketMQ's clients can pause for 35 s or more when a broker dies",
+              "give all brokers the same client.stable.listen, or a load balancer: see docs/stable-address.md"));
     }
     // Servers usually have the same settings, so each gap is listed once.
     var having = new LinkedHashMap<ServerDescription.Gap, List<String>>();

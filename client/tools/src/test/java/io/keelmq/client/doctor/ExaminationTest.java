@@ -90,6 +90,7 @@ class ExaminationTest {
 
   @Test
   void theChecklistNamesEachGapOnceAndServersThatDoNotAnswer() {
+    cluster.routes.values().forEach(route -> route.setStableAddress("mq:8081"));
     var gap =
         ServerDescription.Gap.newBuilder()
             .setFound("accepts clients without TLS")
