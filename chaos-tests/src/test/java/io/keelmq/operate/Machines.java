@@ -25,7 +25,8 @@ import java.util.stream.Stream;
  * The three machines and the workstation of docs/install.md, as folders. They run the shell blocks
  * of a page after three changes: paths lead into the machine's folder, 10.0.0.N becomes 127.0.0.N,
  * and ports become free ones. Shell functions stand in for the commands that would change the real
- * machine, and this class starts the services as their units say. For one thread.
+ * machine, and this class starts the services of KeelMQ as their units say. keepalived does not
+ * run, because every machine has 127.0.0.100. For one thread.
  */
 final class Machines implements AutoCloseable {
 
@@ -80,7 +81,8 @@ final class Machines implements AutoCloseable {
             "8091",
             FreePorts.next());
     for (String machine : Stream.concat(NODES.stream(), Stream.of(WORKSTATION)).toList()) {
-      for (String each : List.of("/root", "/opt", "/usr/local/bin", "/etc/systemd/system")) {
+      for (String each :
+          List.of("/root", "/opt", "/usr/local/bin", "/etc/systemd/system", "/etc/keepalived")) {
         Files.createDirectories(path(machine, each));
       }
     }
@@ -154,7 +156,7 @@ final class Machines implements AutoCloseable {
             "NODE",
             machine,
             "ADDRESS",
-            "127.0.0." + (NODES.indexOf(machine) + 1),
+            address(machine),
             "no_proxy",
             "*");
     return String.join(
@@ -167,9 +169,14 @@ final class Machines implements AutoCloseable {
             List.of("bash", "-c", STAND_INS + local(machine, block.script()))));
   }
 
+  private static String address(String machine) {
+    return "127.0.0." + (NODES.indexOf(machine) + 1);
+  }
+
   private String local(String machine, String text) {
     String moved =
-        PORT.matcher(text.replace("10.0.0.", "127.0.0."))
+        PORT.matcher(
+                text.replace("0.0.0.0:", address(machine) + ":").replace("10.0.0.", "127.0.0."))
             .replaceAll(port -> ports.get(port.group()).toString());
     return ABSOLUTE_PATH
         .matcher(moved)

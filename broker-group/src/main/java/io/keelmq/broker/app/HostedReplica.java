@@ -1,5 +1,7 @@
 package io.keelmq.broker.app;
 
+import io.keelmq.broker.serve.rpc.VoterAddresses;
+import io.keelmq.broker.Unreachable;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
@@ -551,6 +553,14 @@ final class HostedReplica {
             .filter(open -> open.leadership().role() != Leadership.Role.UNINITIALIZED)
             .isPresent()
         && !isCutOff();
+  }
+
+  /** Whether this replica has no leader, and most voters do not answer it. */
+  boolean isInMinority() {
+    return replica
+        .filter(open -> open.leadership().leaderNode().isEmpty())
+        .filter(open -> 2 * open.unreachable().stream().map(Unreachable::node).distinct().count() > VoterAddresses.of(open, open).size())
+        .isPresent();
   }
 
   /** Memory outside the heap that the rows use. */

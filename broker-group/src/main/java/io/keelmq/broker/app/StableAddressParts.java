@@ -57,9 +57,12 @@ final class StableAddressParts {
     return listener.obstacle();
   }
 
-  /** Whether keepalived may put the address on this machine, or leave it there. */
+  /**
+   * Whether keepalived may put the address on this machine, or leave it there. An isolated machine
+   * would otherwise take it too, and compete for it when it returns.
+   */
   boolean canHold() {
-    return !isReleased && serves() && obstacle().isEmpty();
+    return !isReleased && serves() && obstacle().isEmpty() && !groups.all().stream().filter(group -> !group.isEmpty()).allMatch(HostedReplica::isInMinority);
   }
 
   void stopClaiming() {

@@ -68,7 +68,7 @@ public final class StableListener {
   /**
    * Opens and closes the sockets. Call it every {@link #POLL_EVERY}.
    *
-   * @param serves a broker that cannot serve opens no socket, but keeps an open one
+   * @param serves a broker that cannot serve leaves new connections to the others
    */
   public synchronized void poll(boolean serves, boolean leads) {
     if (isClosed) {
@@ -80,11 +80,15 @@ public final class StableListener {
       moved(host);
     }
     wasElsewhere = host.isEmpty();
-    pollsAsFollower = leads ? 0 : Math.min(pollsAsFollower + 1, HANDOVER_POLLS);
+    pollsAsFollower = leads && serves ? 0 : Math.min(pollsAsFollower + 1, HANDOVER_POLLS);
     if (pollsAsFollower == HANDOVER_POLLS) {
       // gRPC clients make their next calls on a new connection. Remoting clients stay.
       preferred.ifPresent(Server::shutdown);
       preferred = Optional.empty();
+    }
+    if (!serves) {
+      ordinary.ifPresent(Server::shutdown);
+      ordinary = Optional.empty();
     }
     if (host.isEmpty()) {
       obstacle = "";
