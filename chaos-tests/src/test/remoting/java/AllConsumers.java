@@ -24,6 +24,7 @@ final class AllConsumers {
   private static final long MAX_LIFE_MILLIS = 70_000;
   private static final long AWAY_MILLIS = 3_000;
   private static final long POLL_MILLIS = 500;
+  private static final boolean RESTARTS = System.getenv("CONSUMERS").equals("restarting");
 
   private final Faults program;
 
@@ -172,10 +173,11 @@ final class AllConsumers {
   }
 
   private boolean lives(long endMillis) {
-    return System.currentTimeMillis() < endMillis || program.isStopping();
+    return !RESTARTS || System.currentTimeMillis() < endMillis || program.isStopping();
   }
 
   private static void read(String reader, MessageExt message) {
-    System.out.println("read\t" + reader + "\t" + Scenario.body(message));
+    System.out.println(
+        "read\t" + reader + "\t" + Scenario.body(message) + "\t" + System.currentTimeMillis());
   }
 }

@@ -4,8 +4,10 @@ import io.keelmq.chaos.checks.Event.Call;
 import io.keelmq.chaos.workload.History;
 import io.keelmq.client.HeldMessage;
 import io.keelmq.client.KeelClient;
+import io.keelmq.common.HostPort;
 import io.keelmq.common.Json;
 import io.keelmq.local.LocalCluster;
+import io.keelmq.local.Node;
 import io.keelmq.local.Waiting;
 import io.keelmq.sdk.SdkVerdict.Outage;
 import io.keelmq.v1.ConsumerGroup;
@@ -40,6 +42,16 @@ public final class SdkLoad implements AutoCloseable {
 
   /** The name of the program with KeelMQ's client. */
   public static final String OWN = "keel";
+
+  public static final String REMOTING_GO = "remoting-go";
+  public static final String REMOTING_PYTHON = "remoting-python";
+
+  /** Which consumers the programs of Remoting clients have; see their README.md. */
+  public enum Consumers {
+    USUAL,
+    ALL,
+    RESTARTING
+  }
 
   /** The request timeout that all SDKs have by default. */
   static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(3);
@@ -115,17 +127,22 @@ public final class SdkLoad implements AutoCloseable {
       return new Client(version.clientName(), Optional.empty(), version.program("Faults"));
     }
 
-    /**
-     * The client with a name of {@code scripts/chaos}.
-     *
-     * @param allConsumers whether a Remoting client runs all its kinds of consumer that restart
-     */
-    public static Client named(String name, boolean allConsumers)
+    /** The client with a name of {@code scripts/chaos}. */
+    public static Client named(String name, Consumers consumers)
         throws IOException, InterruptedException {
+      if (name.equals(REMOTING_GO)) {
+        return new Client(
+            name, Optional.empty(), RemotingGo.program(RemotingGo.MODULE.resolve("faults.go")));
+      }
+      if (name.equals(REMOTING_PYTHON)) {
+        Path python = CachedTool.folder(name).resolve("bin/python");
+        Path source = Toolchain.MODULE.resolve("src/test/remoting/python/faults.py");
+        return new Client(name, Optional.empty(), List.of(python.toString(), source.toString()));
+      }
       if (isRemoting(name)) {
         RemotingJava version = RemotingJava.of(name).orElseThrow();
         String all = version == RemotingJava.V5_5 ? "AllConsumers55" : "AllConsumers";
-        return allConsumers
+        return consumers != Consumers.USUAL
             ? new Client(name, Optional.empty(), version.program(all))
             : of(version);
       }
@@ -160,6 +177,9 @@ public final class SdkLoad implements AutoCloseable {
   /** The progress line reads it from another thread. */
   private final Map<String, SdkProgram> programs = new ConcurrentSkipListMap<>();
 
+  private Consumers consumers = Consumers.USUAL;
+  private List<HostPort> nameServers;
+
   /**
    * @param slowdown multiplies the pauses between sends; with 1, a program sends 50 messages a
    *     second
@@ -172,10 +192,23 @@ public final class SdkLoad implements AutoCloseable {
     this.requestTimeout = requestTimeout;
     this.slowdown = slowdown;
     this.logs = logs;
+    this.nameServers = cluster.nameServers().stream().map(Node::client).toList();
+  }
+
+  /** For the programs that start after this call. */
+  public void use(Consumers kinds) {
+    consumers = kinds;
+  }
+
+  /** Gives the later programs of RocketMQ's clients only this name server. */
+  public void useNameServer(HostPort stable) {
+    nameServers = List.of(stable);
   }
 
   public static boolean isRemoting(String program) {
-    return RemotingJava.of(program).isPresent();
+    return RemotingJava.of(program).isPresent()
+        || program.endsWith(REMOTING_GO)
+        || program.endsWith(REMOTING_PYTHON);
   }
 
   /** The calls of a program that may fail only during an outage. */
@@ -280,6 +313,12 @@ public final class SdkLoad implements AutoCloseable {
     return stored;
   }
 
+  /** Waits until a program has started its clients and has sent a message, or the time is over. */
+  public void awaitFirstSend(String name) {
+    programs.get(name).await("open", WITHIN);
+    Waiting.until(WITHIN, () -> verdict(name).sent() > 0);
+  }
+
   /** Waits until each program has sent some more messages of each type. */
   public void awaitSends() {
     long nowMillis = InstantSource.system().millis();
@@ -341,7 +380,11 @@ public final class SdkLoad implements AutoCloseable {
     programs.forEach(
         (name, program) -> {
           SdkVerdict verdict = program.verdict();
-          Map<String, Integer> copies = stored.of(prefix(name));
+          var copies = new HashMap<>(stored.of(prefix(name)));
+          if (name.endsWith(REMOTING_PYTHON)) {
+            // Each of its attempts has a new id.
+            copies.replaceAll((key, count) -> 1);
+          }
           verdict.broken(copies).forEach(text -> broken.add(name + ": " + text));
           verdict
               .notFound(copies)
@@ -373,6 +416,9 @@ public final class SdkLoad implements AutoCloseable {
     command.add(prefix(name));
     var environment = new HashMap<>(kind.sdk().map(Toolchain::environment).orElse(Map.of()));
     environment.put("REQUEST_SECONDS", Long.toString(requestTimeout.toSeconds()));
+    // Broadcast consumers keep their offsets there.
+    environment.putIfAbsent("HOME", logs.toString());
+    environment.put("CONSUMERS", consumers.name().toLowerCase(Locale.ROOT));
     environment.put("SLOWDOWN", Integer.toString(slowdown));
     environment.put("HAS_LITE_TOPIC", Boolean.toString(usesLiteTopics));
     Path log = Files.createDirectories(logs).resolve(name + "-faults.log");
@@ -385,7 +431,7 @@ public final class SdkLoad implements AutoCloseable {
   private String accessPoint(Client kind) {
     return kind.name().equals(OWN)
         ? cluster.endpoints()
-        : kind.sdk().orElse(Toolchain.JAVA).accessPoint(cluster.nameServers());
+        : kind.sdk().orElse(Toolchain.JAVA).accessPointAt(nameServers);
   }
 
   /** Begins the names of a program's topics and groups. A hyphen ends it, and dots are invalid. */

@@ -253,7 +253,7 @@ public final class SdkVerdict {
     String[] words = line.split("\t", -1);
     if (words.length == 2 && words[0].equals("reader")) {
       readers.put(words[1], new Deliveries());
-    } else if (words.length == 3 && words[0].equals("read")) {
+    } else if (words.length == 4 && words[0].equals("read")) {
       readers.get(words[1]).add(words[2]);
     } else if (words.length == 2 && words[0].equals("restart")) {
       restarts.merge(words[1], 1L, Long::sum);

@@ -1,5 +1,6 @@
 package io.keelmq.sdk;
 
+import io.keelmq.common.HostPort;
 import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.Node;
@@ -85,11 +86,16 @@ public enum Toolchain {
     return program(name, JAVA_VERSION);
   }
 
-  /** The nodes in the format that the SDK expects. Node's SDK accepts only one address. */
+  /** The nodes in the format that the SDK expects. */
   String accessPoint(List<Node> nodes) {
-    return nodes.stream()
-        .limit(this == NODE ? 1 : nodes.size())
-        .map(node -> node.client().toString())
+    return accessPointAt(nodes.stream().map(Node::client).toList());
+  }
+
+  /** Node's SDK accepts only one address. */
+  String accessPointAt(List<HostPort> servers) {
+    return servers.stream()
+        .limit(this == NODE ? 1 : servers.size())
+        .map(HostPort::toString)
         .collect(Collectors.joining(";"));
   }
 

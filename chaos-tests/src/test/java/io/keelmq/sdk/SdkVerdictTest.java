@@ -265,7 +265,7 @@ class SdkVerdictTest {
   void reportsAMessageThatOnlyOneReaderMisses() {
     line("reader\tbroadcast");
     line("reader\tassigning");
-    line("read\tassigning\tnormal-0");
+    line("read\tassigning\tnormal-0\t1");
     call("send-normal", "normal-0", "ok").got("push", "normal-0");
     call("send-normal", "normal-1", "failed");
 
@@ -274,7 +274,7 @@ class SdkVerdictTest {
         broken(Map.of()));
     assertFalse(verdict().isDrained());
 
-    line("read\tbroadcast\tnormal-0");
+    line("read\tbroadcast\tnormal-0\t1");
     assertEquals(List.of(), broken(Map.of()));
     assertTrue(verdict().isDrained());
   }
@@ -283,7 +283,7 @@ class SdkVerdictTest {
   void doesNotCountAReaderForTheConsumerGroup() {
     line("reader\tbroadcast");
     call("send-normal", "normal-0", "ok");
-    line("read\tbroadcast\tnormal-0");
+    line("read\tbroadcast\tnormal-0\t1");
 
     assertEquals(List.of("sent and never delivered: normal-0"), broken(Map.of()));
   }

@@ -80,6 +80,19 @@ public record ClusterOptions(
     return with(count, brokerSettings, jvmOptions, nodeJvmOptions, brokerMain);
   }
 
+  public ClusterOptions withNameServers(int count) {
+    return new ClusterOptions(
+        dir,
+        distribution,
+        brokers,
+        count,
+        ports,
+        brokerSettings,
+        jvmOptions,
+        nodeJvmOptions,
+        brokerMain);
+  }
+
   public ClusterOptions withBrokerSettings(Map<String, String> settings) {
     return with(brokers, settings, jvmOptions, nodeJvmOptions, brokerMain);
   }

@@ -39,7 +39,8 @@ public enum Fault {
   /** The part of the system for which a fault needs root. */
   public enum Needs {
     NOTHING(""),
-    NETWORK("root on Linux, iproute2 and nftables, to create network namespaces and drop packets"),
+    NETWORK(
+        "root on Linux, iproute2 and nftables, to create network namespaces and drop packets, and keepalived for the stable address"),
     LOOP_DEVICES("root on Linux, mkfs.ext4 and python3, to mount file systems on loop devices"),
     MOUNTS("root on Linux, to mount small file systems");
 
@@ -118,6 +119,11 @@ public enum Fault {
   /** Whether nodes stop with SIGTERM and start again at once. */
   public boolean isPlannedStop() {
     return this == RESTART || isRolling();
+  }
+
+  /** Whether brokers end or fall silent for all others at once, unlike in a partition. */
+  public boolean takesOutBrokers() {
+    return isKill() || isPlannedStop() || isSilent();
   }
 
   private boolean isRolling() {

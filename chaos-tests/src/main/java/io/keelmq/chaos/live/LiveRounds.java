@@ -4,6 +4,7 @@ import io.keelmq.chaos.faults.Fault;
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.faults.PowerDisks;
 import io.keelmq.chaos.network.Haproxy;
+import io.keelmq.chaos.network.Keepalived;
 import io.keelmq.chaos.network.Network;
 import io.keelmq.chaos.report.Election;
 import io.keelmq.chaos.report.Episode;
@@ -14,7 +15,6 @@ import io.keelmq.chaos.run.ChaosRun;
 import io.keelmq.local.ClusterFolder;
 import io.keelmq.local.ClusterOptions;
 import io.keelmq.local.Distribution;
-import io.keelmq.local.Forwarder;
 import io.keelmq.local.Node;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Sandbox;
@@ -45,7 +45,7 @@ import java.util.function.BooleanSupplier;
 public final class LiveRounds {
 
   private static final List<String> BROKERS = List.of("n1", "n2", "n3");
-  private static final List<String> NAME_SERVERS = List.of("ns1", "ns2");
+  private static final List<String> NAME_SERVERS = List.of("ns1", "ns2", "ns3");
 
   private static final long DISK_BYTES = 8L << 30;
   private static final Duration WITHIN = Duration.ofSeconds(90);
@@ -61,6 +61,7 @@ public final class LiveRounds {
   private final Progress progress;
   private final InstantSource clock = InstantSource.system();
   private Optional<Network> network = Optional.empty();
+  private Optional<Keepalived> keepalived = Optional.empty();
   private Programs programs;
   private Faults faults;
   private int injected;
@@ -85,17 +86,20 @@ public final class LiveRounds {
         kinds.contains(Fault.POWER)
             ? Optional.of(PowerDisks.create(folder, BROKERS, DISK_BYTES))
             : Optional.empty();
-    Optional<Forwarder> balancer =
-        options.hasStableAddress() ? Optional.of(Forwarder.open()) : Optional.empty();
     Optional<Haproxy> haproxy = network.filter(any -> options.hasHaproxy()).map(Haproxy::in);
+    keepalived = network.filter(any -> options.holdsStableAddress()).map(Keepalived::new);
     var cluster =
         new ClusterOptions(folder, Distribution.find(), ports())
+            .withNameServers(nameServers().size())
             .withBrokerSettings(
-                balancer
-                    .map(it -> Map.of("remoting.address", it.address()))
-                    .or(() -> haproxy.map(Haproxy::settings))
+                haproxy
+                    .map(Haproxy::settings)
+                    .or(() -> keepalived.map(Keepalived::settings))
                     .orElse(Map.of()))
             .withBrokerJvm(Distribution.QUICK_START);
+    if (options.holdsStableAddress() && network.isEmpty()) {
+      cluster = cluster.withStableAddress();
+    }
     Runnable onExit =
         () -> {
           disks.ifPresent(PowerDisks::close);
@@ -108,7 +112,8 @@ public final class LiveRounds {
             .map(client -> network.isPresent() ? client.through(Node.enter(client.name())) : client)
             .toList();
     String title = String.join(", ", kinds.stream().map(Fault::label).toList());
-    programs = new Programs(options, title, placed, balancer, haproxy, progress);
+    programs =
+        new Programs(options, title, placed, haproxy, keepalived, sharesMachines(), progress);
     Part part;
     try {
       part =
@@ -123,7 +128,7 @@ public final class LiveRounds {
                 injectAll();
               });
     } finally {
-      balancer.ifPresent(Forwarder::close);
+      keepalived.ifPresent(Keepalived::close);
       haproxy.ifPresent(Haproxy::close);
       disks.ifPresent(PowerDisks::close);
     }
@@ -140,10 +145,27 @@ public final class LiveRounds {
       return Optional.empty();
     }
     var hosts = new ArrayList<>(BROKERS);
-    hosts.addAll(NAME_SERVERS);
+    if (!sharesMachines()) {
+      hosts.addAll(nameServers());
+    }
     hosts.add(Haproxy.HOST);
     clients.forEach(client -> hosts.add(client.name()));
-    return Optional.of(Network.create(folder, hosts));
+    Network created = Network.create(folder, hosts);
+    for (int i = 0; sharesMachines() && i < BROKERS.size(); i++) {
+      created.alias(NAME_SERVERS.get(i), BROKERS.get(i));
+    }
+    return Optional.of(created);
+  }
+
+  /** Whether each broker's host has a name server, as in docs/install.md. */
+  private boolean sharesMachines() {
+    return Sandbox.isInside()
+        && options.holdsStableAddress()
+        && !kinds.contains(Fault.NO_NAME_SERVERS);
+  }
+
+  private List<String> nameServers() {
+    return sharesMachines() ? NAME_SERVERS : NAME_SERVERS.subList(0, 2);
   }
 
   private PortPlan ports() {
@@ -185,7 +207,7 @@ public final class LiveRounds {
 
   /** One fault at one broker, from its preparation until the cluster and all clients work again. */
   private void round(Fault fault, int turn, Random random) {
-    Node victim = faults.cluster().node(BROKERS.get(turn % BROKERS.size()));
+    Node victim = victim(fault, turn);
     int number = ++injected;
     SdkLoad load = programs.load();
     progress.status(
@@ -220,10 +242,21 @@ public final class LiveRounds {
     }
     newcomers.forEach(client -> load.visit("new" + number + client.name(), client, WITHIN));
 
+    boolean movesAddress = keepalived.isPresent() && fault.hitsLeader();
+    if (movesAddress) {
+      require(Waiting.until(WITHIN, () -> !holder().equals(victim)), fault, "the stable address stays");
+    }
     faults.heal(List.of(victim));
     long healedMillis = clock.millis();
     require(programs.watch().awaitAllFollow(WITHIN), fault, "not all replicas follow");
     long followMillis = clock.millis() - healedMillis;
+    require(!movesAddress || !holder().equals(victim), fault, "the stable address has returned");
+    if (movesAddress && options.groups() == 1) {
+      require(
+          Waiting.until(WITHIN, () -> holder().id().equals(leader().leader())),
+          fault,
+          "the broker with the stable address does not lead");
+    }
     awaitClients(fault, hit.beganMillis(), healedMillis);
     programs.add(
         new Episode(
@@ -237,6 +270,28 @@ public final class LiveRounds {
             leader().term() - before.term(),
             followMillis,
             connections));
+  }
+
+  /** With keepalived, only a fault at the broker that has the address reaches the clients. */
+  private Node victim(Fault fault, int turn) {
+    if (keepalived.isEmpty()) {
+      return faults.cluster().node(BROKERS.get(turn % BROKERS.size()));
+    }
+    Node holder = holder();
+    if (!fault.hitsFollower()) {
+      return holder;
+    }
+    makeLeader(holder);
+    return faults.drawOne(faults.cluster().followers());
+  }
+
+  private Node holder() {
+    var found = new ArrayList<Node>();
+    faults.await(
+        "one broker has the stable address",
+        WITHIN,
+        () -> keepalived.orElseThrow().holder(faults.cluster()).map(found::add).isPresent());
+    return found.get(0);
   }
 
   private void makeLeader(Node node) {
@@ -253,7 +308,8 @@ public final class LiveRounds {
     if (clients.isEmpty()) {
       return;
     }
-    boolean changesRoutes = fault.isSilent() && !options.hasHaproxy();
+    boolean changesRoutes =
+        fault.isSilent() && !options.hasHaproxy() && !options.holdsStableAddress();
     if (changesRoutes) {
       // The routes leave the broker out for as long again, and clients need it for the next fault.
       Waiting.pause(Duration.ofMillis(healedMillis - beganMillis));

@@ -2,6 +2,7 @@ package io.keelmq.chaos.live;
 
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.network.Haproxy;
+import io.keelmq.chaos.network.Keepalived;
 import io.keelmq.chaos.report.ClientTrace;
 import io.keelmq.chaos.report.Episode;
 import io.keelmq.chaos.report.Part;
@@ -13,13 +14,12 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
 import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
-import io.keelmq.local.Forwarder;
 import io.keelmq.local.LocalCluster;
-import io.keelmq.local.NodeStatus;
 import io.keelmq.local.Waiting;
 import io.keelmq.sdk.SdkLoad;
 import io.keelmq.sdk.SdkLoad.Client;
 import io.keelmq.sdk.SdkVerdict;
+import io.keelmq.sdk.SdkVerdict.Outage;
 import io.keelmq.sdk.Toolchain;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,10 +43,8 @@ final class Programs implements Clients<Part> {
   /** A pull of a Remoting client whose connection is dead ends only after 30 s. */
   private static final Duration REMOTING_SETTLED_WITHIN = Duration.ofSeconds(60);
 
-  private static final Duration MAX_PAUSE_AT_STABLE_ADDRESS = Duration.ofSeconds(5);
-
-  /** It includes the time in which HAProxy finds a machine silent. */
-  private static final Duration MAX_PAUSE_BEHIND_HAPROXY = Duration.ofSeconds(8);
+  /** It includes the time in which HAProxy or keepalived finds a machine silent. */
+  private static final Duration MAX_PAUSE = Duration.ofSeconds(8);
 
   private static final Duration POLL = Duration.ofMillis(500);
 
@@ -60,8 +58,9 @@ final class Programs implements Clients<Part> {
   private final ChaosOptions options;
   private final String title;
   private final List<Client> clients;
-  private final Optional<Forwarder> balancer;
   private final Optional<Haproxy> haproxy;
+  private final Optional<Keepalived> keepalived;
+  private final boolean hasStableNameServer;
   private final Progress progress;
   private final List<Episode> episodes = new ArrayList<>();
   private ReplicaWatch watch;
@@ -72,13 +71,15 @@ final class Programs implements Clients<Part> {
       ChaosOptions options,
       String title,
       List<Client> clients,
-      Optional<Forwarder> balancer,
       Optional<Haproxy> haproxy,
+      Optional<Keepalived> keepalived,
+      boolean hasStableNameServer,
       Progress progress) {
     this.options = options;
     this.title = title;
     this.clients = clients;
-    this.balancer = balancer;
+    this.keepalived = keepalived;
+    this.hasStableNameServer = hasStableNameServer;
     this.haproxy = haproxy;
     this.progress = progress;
   }
@@ -86,6 +87,9 @@ final class Programs implements Clients<Part> {
   @Override
   public void start(LocalCluster cluster, KeelClient client) throws IOException {
     haproxy.ifPresent(it -> it.start(cluster));
+    if (keepalived.isPresent()) {
+      keepalived.get().start(cluster);
+    }
 
     watch = new ReplicaWatch(clock, cluster.brokers(), options.groups());
     load =
@@ -95,11 +99,10 @@ final class Programs implements Clients<Part> {
             options.requestTimeout(),
             options.slowdown(),
             cluster.dir().resolve("logs"));
-    balancer.ifPresent(
-        it ->
-            it.leadTo(
-                cluster.brokers(),
-                broker -> cluster.status(broker).state() == NodeStatus.State.READY));
+    load.use(options.consumers());
+    if (hasStableNameServer) {
+      load.useNameServer(Keepalived.nameServer(cluster));
+    }
     watch.start();
     if (!watch.awaitAllFollow(START_WITHIN)) {
       throw new ClusterFailure("the replicas do not follow a leader after their start");
@@ -109,8 +112,9 @@ final class Programs implements Clients<Part> {
       load.start(kind);
 
       // Programs that start together on a small machine exceed the timeouts of their first calls.
-      load.awaitSends();
+      load.awaitFirstSend(kind.name());
     }
+    load.awaitSends();
     beganMillis = clock.millis();
   }
 
@@ -161,19 +165,11 @@ final class Programs implements Clients<Part> {
     var traces = new LinkedHashMap<String, ClientTrace>();
     names().forEach(name -> traces.put(name, new ClientTrace(load.history(name))));
     var runTrace = new RunTrace(beganMillis, endedMillis, episodes, watch.elections(), traces);
-    if (options.hasStableAddress()) {
-      names().stream()
-          .filter(SdkLoad::isRemoting)
-          .flatMap(client -> runTrace.pausesBeyond(MAX_PAUSE_AT_STABLE_ADDRESS, client).stream())
-          .forEach(faults::problem);
-    }
-    if (haproxy.isPresent()) {
+    if (options.needsNetwork() && options.consumers() != SdkLoad.Consumers.RESTARTING) {
       names().stream()
           .flatMap(
               client ->
-                  runTrace
-                      .pausesBeyond(MAX_PAUSE_BEHIND_HAPROXY, invisibleDuration(client), client)
-                      .stream())
+                  runTrace.pausesBeyond(MAX_PAUSE, invisibleDuration(client), client).stream())
           .forEach(faults::problem);
     }
     return new Part(title, faults.problems(), figures, Optional.of(runTrace));
@@ -234,15 +230,19 @@ final class Programs implements Clients<Part> {
             SdkLoad::mustSucceed,
             (client, kind) ->
                 episodes.stream()
-                    .map(
-                        episode ->
-                            haproxy.isPresent()
-                                ? episode.excuseBehindHaproxy(client, kind)
-                                : episode.excuse(client, kind))
+                    .map(episode -> excuse(episode, client, kind))
                     .flatMap(Optional::stream)
                     .toList());
     result.broken().forEach(faults::problem);
     figures.putObjects("histories", result.figures());
+  }
+
+  private Optional<Outage> excuse(Episode episode, String client, String kind) {
+    if (haproxy.isEmpty() && !options.holdsStableAddress()) {
+      return episode.excuse(client, kind);
+    }
+    return episode.excuseAtStableAddress(
+        client, kind, /* canMove= */ haproxy.isPresent() || keepalived.isPresent());
   }
 
   /** A step that fails is a finding, and the histories are still checked. */

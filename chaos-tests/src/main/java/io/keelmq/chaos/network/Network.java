@@ -13,6 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,10 @@ import java.util.stream.Collectors;
 public final class Network {
 
   private static final String SUBNET = "10.77.0.";
+
+  /** An address of no host, which keepalived can give to any. */
+  static final String FLOATING = SUBNET + "2";
+
   private static final String DOMAIN = ".keelmq.test";
   private static final String CHAIN = "bridge faults forward";
 
@@ -38,6 +43,10 @@ public final class Network {
   private static final Duration UNNOTICED = Duration.ofSeconds(2);
 
   private final Map<String, String> addresses = new LinkedHashMap<>();
+
+  /** By a second name, the host that has it. */
+  private final Map<String, String> aliases = new HashMap<>();
+
   private final Path hostsFile;
   private int next = FIRST_HOST;
 
@@ -72,8 +81,14 @@ public final class Network {
     return network;
   }
 
+  /** Gives a host a second name, so that two nodes share it. */
+  public void alias(String name, String host) {
+    aliases.put(name, host);
+    run("ln -s %s /run/netns/%s".formatted(host, name));
+  }
+
   public String address(String host) {
-    return addresses.get(host);
+    return addresses.get(aliases.getOrDefault(host, host));
   }
 
   public List<String> hosts() {
@@ -89,7 +104,7 @@ public final class Network {
    * Replaces a host without processes by one with another address. Nothing answers at the old one.
    */
   public void renew(String host) {
-    run("ip link delete to-" + host);
+    run("ip link delete " + link(host));
     run("ip netns delete " + host);
     add(host);
     writeHosts();
@@ -97,12 +112,13 @@ public final class Network {
 
   /** Drops all packets between the hosts of one side and those of the other. */
   public void cut(Collection<String> side, Collection<String> otherSide) {
-    nft(drop(side, otherSide, "") + drop(otherSide, side, ""));
+    cutOneWay(side, otherSide);
+    cutOneWay(otherSide, side);
   }
 
-  /** Drops the packets in one direction. */
+  /** Drops the packets in one direction. The hosts' own addresses can still be looked up. */
   public void cutOneWay(Collection<String> from, Collection<String> to) {
-    nft(drop(from, to, ""));
+    nft(drop(from, to, "ether type ip") + drop(from, to, "arp saddr ip " + FLOATING));
   }
 
   /** Drops the packets of all connections from these hosts to a port of those. */
@@ -110,9 +126,16 @@ public final class Network {
     nft(drop(clients, servers, "tcp dport " + port) + drop(servers, clients, "tcp sport " + port));
   }
 
+  boolean hasFloatingAddress(String host) {
+    return in(host, "ip -brief address").contains(FLOATING + "/");
+  }
+
   /** The local ports of a host's open connections to servers. */
   public List<String> connections(String client, Collection<String> servers) {
-    List<String> targets = servers.stream().map(this::address).toList();
+    var targets = new ArrayList<>(servers.stream().map(this::address).toList());
+    if (servers.stream().anyMatch(this::hasFloatingAddress)) {
+      targets.add(FLOATING);
+    }
     var ports = new ArrayList<String>();
     for (String line : in(client, "ss -Htn state established").lines().toList()) {
       // Two queue lengths, the local end and the remote end. IPv6 sockets add brackets.
@@ -167,10 +190,17 @@ public final class Network {
     } while (addresses.containsValue(SUBNET + next));
     addresses.put(host, SUBNET + next);
     run("ip netns add " + host);
-    run("ip link add to-%s master hub up type veth peer name eth0 netns %s".formatted(host, host));
+    run(
+        "ip link add %s master hub up type veth peer name eth0 netns %s"
+            .formatted(link(host), host));
     in(host, "ip address add " + address(host) + "/24 dev eth0");
     in(host, "ip link set eth0 up");
     in(host, "ip link set lo up");
+  }
+
+  /** The host's interface at the bridge. A host's name may be too long for one. */
+  private String link(String host) {
+    return "to-" + address(host).substring(SUBNET.length());
   }
 
   private void writeHosts() {
@@ -197,12 +227,12 @@ public final class Network {
   }
 
   private String drop(Collection<String> from, Collection<String> to, String condition) {
-    return "add rule %s ip saddr { %s } ip daddr { %s } %s drop;"
+    return "add rule %s iifname { %s } oifname { %s } %s drop;"
         .formatted(CHAIN, set(from), set(to), condition);
   }
 
   private String set(Collection<String> hosts) {
-    return hosts.stream().map(this::address).collect(Collectors.joining(", "));
+    return hosts.stream().map(host -> "\"" + link(host) + "\"").collect(Collectors.joining(", "));
   }
 
   private static void nft(String commands) {

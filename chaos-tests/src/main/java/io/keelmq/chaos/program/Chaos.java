@@ -105,7 +105,7 @@ public final class Chaos implements Callable<Integer> {
     }
     if (!Sandbox.isInside()
         && !shared.isEmpty()
-        && (options.hasHaproxy()
+        && (options.needsNetwork()
             || shared.stream().anyMatch(fault -> fault.needs() == Needs.NETWORK))
         && Sandbox.obstacle().isEmpty()) {
       return Sandbox.run(Chaos.class, arguments);
@@ -147,14 +147,14 @@ public final class Chaos implements Callable<Integer> {
   }
 
   private List<Fault> possibleFaults() {
-    if (options.hasHaproxy()) {
-      Sandbox.obstacle()
-          .or(() -> fails("haproxy -v"))
+    if (options.needsNetwork()) {
+      obstacle(Needs.NETWORK)
           .ifPresent(
               error -> {
                 throw new ClusterFailure(
                     ClusterFailure.Kind.PRECONDITION,
-                    "--haproxy needs HAProxy, and %s (%s)".formatted(Needs.NETWORK.text(), error));
+                    "--haproxy and --keepalived need that program, and %s (%s)"
+                        .formatted(Needs.NETWORK.text(), error));
               });
     }
     var possible = new ArrayList<>(options.faults());
@@ -177,10 +177,17 @@ public final class Chaos implements Callable<Integer> {
     return possible;
   }
 
-  private static Optional<String> obstacle(Needs needs) {
+  private Optional<String> obstacle(Needs needs) {
     return switch (needs) {
       case NOTHING -> Optional.empty();
-      case NETWORK -> Sandbox.obstacle();
+      case NETWORK ->
+          Sandbox.obstacle()
+              .or(() -> options.hasHaproxy() ? fails("haproxy -v") : Optional.empty())
+              .or(
+                  () ->
+                      options.holdsStableAddress()
+                          ? fails("keepalived --version && curl --version")
+                          : Optional.empty());
       case LOOP_DEVICES ->
           fails("unshare --mount true && losetup --find && mkfs.ext4 -V && python3 -V");
       case MOUNTS -> fails("unshare --mount true");
@@ -195,7 +202,7 @@ public final class Chaos implements Callable<Integer> {
     var clients = new ArrayList<Client>();
     for (String name : options.clients()) {
       try {
-        clients.add(Client.named(name, options.hasAllConsumers()));
+        clients.add(Client.named(name, options.consumers()));
       } catch (MissingTool e) {
         String reason = "the client %s. Missing: %s".formatted(name, e.getMessage());
         if (options.namesClients()) {

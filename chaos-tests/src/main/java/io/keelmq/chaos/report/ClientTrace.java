@@ -1,5 +1,6 @@
 package io.keelmq.chaos.report;
 
+import io.keelmq.chaos.checks.Event;
 import io.keelmq.chaos.checks.Event.Call;
 import io.keelmq.chaos.checks.Event.Got;
 import io.keelmq.chaos.workload.History;
@@ -9,6 +10,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.LongStream;
 
 /** The times at which one client's sends ended and its messages arrived. Immutable. */
@@ -97,12 +99,16 @@ public final class ClientTrace {
 
   private final List<Pause> orderedWaits = new ArrayList<>();
 
+  /** The same for each further consumer that gets all messages. */
+  private final Map<String, List<Pause>> waitsOfReaders = new TreeMap<>();
+
   public ClientTrace(History history) {
     for (Lane lane : Lane.values()) {
       times.put(lane, new ArrayList<>());
     }
     var acknowledged = new HashMap<String, Long>();
     var delivered = new HashMap<String, Long>();
+    var read = new HashMap<String, Map<String, Long>>();
     history.replay(
         event -> {
           if (event instanceof Call call && call.isSend() && !call.isOk()) {
@@ -119,12 +125,27 @@ public final class ClientTrace {
             times
                 .get(isOrdered(got.key()) ? Lane.ORDERED_DELIVERIES : Lane.DELIVERIES)
                 .add(got.atMillis());
+          } else if (event instanceof Event.Printed other && other.line().startsWith("read\t")) {
+            String[] words = other.line().split("\t", -1);
+            read.computeIfAbsent(words[1], first -> new HashMap<>())
+                .putIfAbsent(words[2], Long.parseLong(words[3]));
           }
         });
     acknowledged.forEach(
         (key, millis) ->
             (isOrdered(key) ? orderedWaits : waits)
                 .add(new Pause(millis, delivered.getOrDefault(key, millis))));
+    read.forEach(
+        (reader, arrivals) ->
+            waitsOfReaders.put(
+                reader,
+                acknowledged.entrySet().stream()
+                    .map(
+                        sent ->
+                            new Pause(
+                                sent.getValue(),
+                                arrivals.getOrDefault(sent.getKey(), sent.getValue())))
+                    .toList()));
     times.values().forEach(lane -> lane.sort(null));
   }
 
@@ -165,6 +186,14 @@ public final class ClientTrace {
     }
     pauses.add(new Pause(last, toMillis));
     return pauses;
+  }
+
+  /** For each further consumer, the longest wait of a message that was sent between two moments. */
+  Map<String, Long> slowestReads(long fromMillis, long toMillis) {
+    var slowest = new TreeMap<String, Long>();
+    waitsOfReaders.forEach(
+        (reader, its) -> slowest.put(reader, slowest(its, fromMillis, toMillis)));
+    return slowest;
   }
 
   /** When the successful sends of all types ended. */

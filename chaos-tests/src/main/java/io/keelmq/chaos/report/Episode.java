@@ -52,14 +52,14 @@ public record Episode(
 
   /** The time in which this fault allows a client's calls of this kind to fail. */
   public Optional<Outage> excuse(String client, String kind) {
-    Optional<RemotingJava> remoting = RemotingJava.of(client);
-    if (remoting.isPresent()) {
-      if (fault.isKill() && remoting.get() == RemotingJava.V4_9 && kind.equals("send-shared")) {
+    if (SdkLoad.isRemoting(client)) {
+      boolean seesResets = RemotingJava.of(client).equals(Optional.of(RemotingJava.V4_9));
+      if (fault.isKill() && seesResets && kind.equals("send-shared")) {
         // Only a send in flight: the client ignores the reset of a connection that another thread
         // has just replaced.
         return Optional.of(new Outage(beganMillis, killedMillis));
       }
-      return isHiddenFrom(remoting.get(), kind)
+      return isHidden(seesResets, kind)
           ? Optional.empty()
           : Optional.of(new Outage(beganMillis, endedMillis));
     }
@@ -85,22 +85,36 @@ public record Episode(
         : Optional.empty();
   }
 
-  /** As {@link #excuse}, behind a load balancer that resets the connections of a failed broker. */
-  public Optional<Outage> excuseBehindHaproxy(String client, String kind) {
-    return SdkLoad.isRemoting(client)
-        ? excuse(client, kind)
-            .map(
-                outage ->
-                    new Outage(
-                        outage.fromMillis(),
-                        Math.min(outage.toMillis(), beganMillis + UNTIL_RESET_MILLIS)))
+  /**
+   * As {@link #excuse}, at a stable address.
+   *
+   * @param canMove whether the connections to a broker that does not answer are reset. Among the
+   *     processes of one machine they are not
+   */
+  public Optional<Outage> excuseAtStableAddress(String client, String kind, boolean canMove) {
+    if (client.equals(SdkLoad.OWN)) {
+      return Optional.empty();
+    }
+    if (fault == Fault.FREEZE && !canMove) {
+      return Optional.of(new Outage(beganMillis, endedMillis));
+    }
+    if (!fault.takesOutBrokers()) {
+      // All attempts use one connection, also while its broker is finding out that it is cut off.
+      return fault == Fault.MOVE || fault == Fault.NO_NAME_SERVERS
+          ? Optional.empty()
+          : Optional.of(
+              new Outage(beganMillis, Math.min(endedMillis, beganMillis + ATTEMPTS_MILLIS)));
+    }
+    return SdkLoad.isRemoting(client) && !fault.isPlannedStop()
+        ? Optional.of(
+            new Outage(beganMillis, Math.min(endedMillis, beganMillis + UNTIL_RESET_MILLIS)))
         : Optional.empty();
   }
 
-  /** Other versions can miss the reset of a connection, and wait until their sends time out. */
-  private boolean isHiddenFrom(RemotingJava client, String kind) {
+  /** All but Java 4.9 can miss the reset of a connection, and wait until their sends time out. */
+  private boolean isHidden(boolean seesResets, String kind) {
     if (fault.isKill()) {
-      return client == RemotingJava.V4_9 && REPEATED.contains(kind);
+      return seesResets && REPEATED.contains(kind);
     }
     return fault.isPlannedStop() || fault == Fault.MOVE || fault == Fault.NO_NAME_SERVERS;
   }

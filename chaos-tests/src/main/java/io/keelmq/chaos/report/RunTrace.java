@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The faults of a run, and what the cluster and the clients did meanwhile. Immutable.
@@ -49,10 +50,12 @@ public record RunTrace(
   List<FigureTable> tables() {
     var cluster = new ArrayList<List<String>>();
     var noticed = new ArrayList<List<String>>();
+    var readers = new ArrayList<List<String>>();
     for (Fault fault : episodes.stream().map(Episode::fault).distinct().toList()) {
       List<Episode> all = episodes.stream().filter(episode -> episode.fault() == fault).toList();
       cluster.add(clusterRow(fault, all));
       clients.keySet().forEach(client -> noticed.add(clientRow(fault, client, all)));
+      clients.keySet().forEach(client -> readers.addAll(readerRows(fault, client, all)));
     }
     return List.of(
             new FigureTable(
@@ -80,7 +83,11 @@ public record RunTrace(
                     "deliveries",
                     "send to delivery: push",
                     "ordered"),
-                noticed))
+                noticed),
+            new FigureTable(
+                "Further consumers (longest time in seconds)",
+                List.of("fault", "client", "consumer", "send to delivery"),
+                readers))
         .stream()
         .filter(table -> !table.rows().isEmpty())
         .toList();
@@ -144,6 +151,21 @@ public record RunTrace(
         FigureTable.seconds(worst.slowestOrderedMillis()));
   }
 
+  private List<List<String>> readerRows(Fault fault, String client, List<Episode> all) {
+    var worst = new TreeMap<String, Long>();
+    all.forEach(
+        episode ->
+            slowestReads(client, episode)
+                .forEach((reader, millis) -> worst.merge(reader, millis, Math::max)));
+    return worst.entrySet().stream()
+        .map(it -> List.of(fault.label(), client, it.getKey(), FigureTable.seconds(it.getValue())))
+        .toList();
+  }
+
+  private Map<String, Long> slowestReads(String client, Episode episode) {
+    return clients.get(client).slowestReads(episode.beganMillis(), episode.endedMillis());
+  }
+
   private ClientTrace.Figures figures(String client, Episode episode) {
     return clients.get(client).between(episode.beganMillis(), episode.endedMillis());
   }
@@ -159,6 +181,8 @@ public record RunTrace(
     var noticed = new Json();
     for (String client : clients.keySet()) {
       Json figures = figures(client, episode).json();
+      slowestReads(client, episode)
+          .forEach((reader, millis) -> figures.put("slowest_" + reader + "_ms", millis));
       if (episode.connections().containsKey(client)) {
         figures.put("connections", episode.connections().get(client));
       }

@@ -5,6 +5,7 @@ import static io.keelmq.bench.load.Arguments.require;
 import io.keelmq.chaos.faults.Fault;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Seed;
+import io.keelmq.sdk.SdkLoad;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +20,8 @@ public final class ChaosOptions {
   private static final List<String> DEFAULT_CLIENTS =
       List.of("java", "go", "python", "node", "keel");
   private static final List<String> REMOTING_CLIENTS =
-      List.of("remoting", "remoting-4.5", "remoting-5.5");
+      List.of(
+          "remoting", "remoting-4.5", "remoting-5.5", SdkLoad.REMOTING_GO, SdkLoad.REMOTING_PYTHON);
   private static final List<String> CLIENTS =
       Stream.concat(DEFAULT_CLIENTS.stream(), REMOTING_CLIENTS.stream()).toList();
   private static final int MAX_GROUPS = 16;
@@ -77,14 +79,20 @@ public final class ChaosOptions {
       split = ",",
       paramLabel = "CLIENT",
       description =
-          "Some of java, go, python, node, keel, remoting (4.9), remoting-4.5 and remoting-5.5, or none to measure only elections (default: those of the first five that this machine can run).")
+          "Some of java, go, python, node, keel, remoting (4.9), remoting-4.5, remoting-5.5, remoting-go and remoting-python, or none to measure only elections (default: those of the first five that this machine can run).")
   private List<String> clients = List.of();
 
   @Option(
       names = "--all-consumers",
       description =
-          "Remoting clients also have a broadcast, an assigning and (5.5) a POP consumer, and all their consumers restart.")
+          "Remoting clients also have a broadcast consumer. Those of Java also have an assigning and (5.5) a POP consumer, and all their consumers restart.")
   private boolean allConsumers;
+
+  @Option(
+      names = "--no-restarts",
+      description =
+          "The consumers of --all-consumers do not restart, so that their pauses can be measured.")
+  private boolean noRestarts;
 
   @Option(
       names = "--slowdown",
@@ -93,10 +101,16 @@ public final class ChaosOptions {
   private int slowdown = 2;
 
   @Option(
-      names = "--stable-address",
+      names = "--no-stable-address",
       description =
-          "Remoting clients reach the brokers through a load balancer, and must not pause for more than 5 s.")
-  private boolean stableAddress;
+          "Clients get the brokers' own addresses. By default, the brokers hold a stable address.")
+  private boolean noStableAddress;
+
+  @Option(
+      names = "--keepalived",
+      description =
+          "Each broker has a network namespace, also if no fault needs that, and keepalived moves the stable address. It needs root.")
+  private boolean keepalived;
 
   @Option(
       names = "--haproxy",
@@ -133,33 +147,21 @@ public final class ChaosOptions {
             || !(faults().contains(Fault.MOVE) || faults().contains(Fault.BROKEN_CONNECTIONS)),
         "move and broken-connections need clients");
     require(slowdown > 0, "--slowdown: expected at least 1");
-    if (allConsumers) {
-      require(
-          clients.stream().anyMatch(REMOTING_CLIENTS::contains)
-              && !clients.contains("remoting-4.5"),
-          "--all-consumers needs remoting or remoting-5.5 in --clients, and not remoting-4.5");
-      require(
-          !stableAddress,
-          "--all-consumers: restarts pause for longer than --stable-address allows");
-    }
+    require(
+        !allConsumers
+            || (clients.stream().anyMatch(REMOTING_CLIENTS::contains)
+                && !clients.contains("remoting-4.5")),
+        "--all-consumers needs a Remoting client in --clients, and not remoting-4.5");
+    require(allConsumers || !noRestarts, "--no-restarts needs --all-consumers");
     require(
         !haproxy
-            || (!stableAddress
-                && !allConsumers
+            || (!allConsumers
                 && !hostNames()
-                && faults().stream()
-                    .allMatch(
-                        fault -> fault.isKill() || fault.isPlannedStop() || fault.isSilent())),
-        "--haproxy: expected only the faults kill, kill-follower, power, restart, rolling-restart, freeze and silent-*, and neither --all-consumers nor --stable-address");
-    if (stableAddress) {
-      require(
-          clients.stream().anyMatch(REMOTING_CLIENTS::contains),
-          "--stable-address needs a Remoting client in --clients");
-      require(
-          !hostNames()
-              && faults().stream().allMatch(fault -> fault.isKill() || fault.isPlannedStop()),
-          "--stable-address: expected only the faults kill, kill-follower, power, restart and rolling-restart");
-    }
+                && faults().stream().allMatch(Fault::takesOutBrokers)),
+        "--haproxy: expected only the faults kill, kill-follower, power, restart, rolling-restart, freeze and silent-*, and not --all-consumers");
+    require(
+        !keepalived || holdsStableAddress(),
+        "--keepalived: expected neither --haproxy, --no-stable-address nor rolling-update");
   }
 
   public List<Fault> faults() {
@@ -230,8 +232,11 @@ public final class ChaosOptions {
     return !clients.isEmpty();
   }
 
-  public boolean hasAllConsumers() {
-    return allConsumers;
+  public SdkLoad.Consumers consumers() {
+    if (!allConsumers) {
+      return SdkLoad.Consumers.USUAL;
+    }
+    return noRestarts ? SdkLoad.Consumers.ALL : SdkLoad.Consumers.RESTARTING;
   }
 
   public int slowdown() {
@@ -242,8 +247,14 @@ public final class ChaosOptions {
     return haproxy;
   }
 
-  public boolean hasStableAddress() {
-    return stableAddress;
+  /** Whether the brokers hold a stable address. A rolling update replaces their machines. */
+  public boolean holdsStableAddress() {
+    return !noStableAddress && !haproxy && !hostNames();
+  }
+
+  /** Whether the options ask for network namespaces, even if no fault does. */
+  public boolean needsNetwork() {
+    return haproxy || keepalived;
   }
 
   public boolean hostNames() {

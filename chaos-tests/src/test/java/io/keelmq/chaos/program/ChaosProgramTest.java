@@ -45,43 +45,13 @@ class ChaosProgramTest {
     Optional<String> obstacle = Sandbox.obstacle();
     Tools.require(obstacle.isEmpty(), "root with iproute2 and nftables: " + obstacle.orElse(""));
     String before = machine();
-    Path log = folder.resolve("output");
     String arguments =
         " --faults cut-leader,no-name-servers --rounds 1 --seconds 3 --clients java,keel,remoting"
-            + " --request-seconds 15 --seed "
+            + " --no-stable-address --request-seconds 15 --seed "
             + Seeds.one(1);
-    var command =
-        List.of(
-            "sh",
-            "-c",
-            "exec \"$0\"" + arguments,
-            Path.of("../scripts/chaos").toAbsolutePath().toString());
-
-    Process chaos =
-        Processes.builder(folder, Map.of(), log, command)
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
     var namespaces = new HashMap<ProcessHandle, String>();
-    try {
-      while (!chaos.waitFor(1, TimeUnit.SECONDS)) {
-        chaos
-            .descendants()
-            .forEach(
-                process -> namespace(process).ifPresent(name -> namespaces.put(process, name)));
-      }
-    } finally {
-      ChildProcess.kill(chaos);
-    }
-
-    String output = Files.readString(log);
-    assertEquals(0, chaos.exitValue(), output);
-    JsonObject part =
-        JsonParser.parseString(Files.readString(folder.resolve("chaos-report.json")))
-            .getAsJsonObject()
-            .getAsJsonArray("parts")
-            .get(0)
-            .getAsJsonObject();
+    JsonObject part = run(folder, arguments, namespaces);
+    String output = part.toString();
     var episodes = new HashMap<String, JsonObject>();
     for (JsonElement episode : part.getAsJsonObject("course").getAsJsonArray("episodes")) {
       episodes.put(episode.getAsJsonObject().get("fault").getAsString(), episode.getAsJsonObject());
@@ -98,6 +68,62 @@ class ChaosProgramTest {
             () -> namespaces.keySet().stream().noneMatch(ProcessHandle::isAlive)),
         namespaces::toString);
     assertEquals(before, machine());
+  }
+
+  /** The run fails if the address stays, its holder does not lead, or a send of the SDK fails. */
+  @Test
+  void keepalivedMovesTheStableAddressAwayFromADeadLeader(@TempDir Path folder) throws Exception {
+    Optional<String> obstacle = Sandbox.obstacle();
+    Tools.require(obstacle.isEmpty(), "root with iproute2 and nftables: " + obstacle.orElse(""));
+    Tools.require("keepalived");
+    String arguments =
+        " --faults kill,silent-leader --rounds 1 --seconds 8 --clients java,remoting --slowdown 5 --request-seconds 15 --seed "
+            + Seeds.one(1);
+
+    JsonObject part = run(folder, arguments, new HashMap<>());
+
+    List<String> victims =
+        part.getAsJsonObject("course").getAsJsonArray("episodes").asList().stream()
+            .map(episode -> episode.getAsJsonObject().get("broker").getAsString())
+            .toList();
+    assertEquals(2, Set.copyOf(victims).size(), part::toString);
+  }
+
+  /**
+   * Returns the first part of the report.
+   *
+   * @param namespaces gets the network namespace of each process
+   */
+  private static JsonObject run(
+      Path folder, String arguments, Map<ProcessHandle, String> namespaces) throws Exception {
+    Path log = folder.resolve("output");
+    var command =
+        List.of(
+            "sh",
+            "-c",
+            "exec \"$0\"" + arguments,
+            Path.of("../scripts/chaos").toAbsolutePath().toString());
+    Process chaos =
+        Processes.builder(folder, Map.of(), log, command)
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile())
+            .start();
+    try {
+      while (!chaos.waitFor(1, TimeUnit.SECONDS)) {
+        chaos
+            .descendants()
+            .forEach(
+                process -> namespace(process).ifPresent(name -> namespaces.put(process, name)));
+      }
+    } finally {
+      ChildProcess.kill(chaos);
+    }
+    assertEquals(0, chaos.exitValue(), Files.readString(log));
+    return JsonParser.parseString(Files.readString(folder.resolve("chaos-report.json")))
+        .getAsJsonObject()
+        .getAsJsonArray("parts")
+        .get(0)
+        .getAsJsonObject();
   }
 
   private static Optional<String> namespace(ProcessHandle process) {

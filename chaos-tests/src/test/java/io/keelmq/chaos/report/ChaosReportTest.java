@@ -129,6 +129,18 @@ class ChaosReportTest {
   }
 
   @Test
+  void measuresEachFurtherConsumerByItsFirstDelivery() {
+    pass("normal", "normal-0", 2_000, 2_010);
+    line("read\tpop\tnormal-0\t6000");
+    line("read\tbroadcast\tnormal-0\t2100");
+    line("read\tbroadcast\tnormal-0\t9000");
+
+    assertEquals(
+        Map.of("pop", 4_000L, "broadcast", 100L),
+        new ClientTrace(history).slowestReads(1_000, 3_000));
+  }
+
+  @Test
   void summarizesTheElectionsOfAFault() {
     List<Episode> kills =
         List.of(

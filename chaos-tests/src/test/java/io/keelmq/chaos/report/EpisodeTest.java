@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a silent machine excuses behind HAProxy. */
+/** What a silent machine excuses at a stable address. */
 class EpisodeTest {
 
   private final Episode silence =
@@ -32,13 +32,22 @@ class EpisodeTest {
   @ValueSource(strings = {"java", "go", "python", "node"})
   void noSendOfAnSdkMayFail(String sdk) {
     assertTrue(silence.excuse(sdk, "send-fifo").isPresent());
-    assertEquals(Optional.empty(), silence.excuseBehindHaproxy(sdk, "send-fifo"));
+    assertEquals(Optional.empty(), silence.excuseAtStableAddress(sdk, "send-fifo", true));
   }
 
   @Test
   void remotingSendsMayFailOnlyUntilTheReset() {
     assertEquals(
         Optional.of(new Outage(1_000, 6_000)),
-        silence.excuseBehindHaproxy("remoting", "send-normal"));
+        silence.excuseAtStableAddress("remoting", "send-normal", true));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"java", "remoting-5.5", "remoting-go", "keel"})
+  void aRestartExcusesNothing(String client) {
+    var restart =
+        new Episode(Fault.RESTART, "n1", 1, 0, 2, 3, OptionalLong.empty(), 1, 0, Map.of());
+
+    assertEquals(Optional.empty(), restart.excuseAtStableAddress(client, "send-fifo", false));
   }
 }

@@ -71,8 +71,8 @@ class ChaosOptionsTest {
       --clients rust               | --clients rust
       --clients none,java          | --clients none,java
       --clients none               | need clients
-      --stable-address             | needs a Remoting client
-      --stable-address --clients remoting | expected only the faults
+      --no-restarts                | needs --all-consumers
+      --keepalived --no-stable-address | --keepalived: expected neither
       --haproxy                    | --haproxy: expected only the faults
       --minutes 0                  | --minutes
       --minutes NaN                | --minutes
