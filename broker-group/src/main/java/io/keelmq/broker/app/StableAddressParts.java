@@ -1,5 +1,6 @@
 package io.keelmq.broker.app;
 
+import java.time.Duration;
 import io.keelmq.broker.operate.peers.BlockingPoll;
 import io.keelmq.broker.operate.peers.LeadershipClaim;
 import io.keelmq.broker.serve.api.GrpcServers;
@@ -20,6 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class StableAddressParts {
   private static final Logger LOG = LoggerFactory.getLogger(StableAddressParts.class);
+  private static final Duration HANDOVER = Duration.ofMillis(1_500);
 
   private final HostedReplicas groups;
   private final Scheduler scheduler;
@@ -72,7 +74,8 @@ final class StableAddressParts {
   /** Called after the transfer of leadership. gRPC clients then open new connections. */
   void stopListening() {
     if (listener.isPreferred()) {
-      scheduler.sleep(StableListener.POLL_EVERY.multipliedBy(StableListener.HANDOVER_POLLS));
+      // The poll closes that socket. Its clients may reconnect to this broker's other one, and would fail if that closed in their handshake.
+      scheduler.sleep(HANDOVER);
     }
     timer.shutdown();
     listener.close();

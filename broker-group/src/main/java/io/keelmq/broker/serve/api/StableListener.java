@@ -28,7 +28,7 @@ public final class StableListener {
   public static final Duration POLL_EVERY = Duration.ofMillis(100);
 
   /** A former leader keeps its socket for so many polls, in which the next one opens its own. */
-  public static final int HANDOVER_POLLS = 3;
+  private static final int HANDOVER_POLLS = 3;
 
   private static final int RETRY_POLLS = 10;
   private static final Logger LOG = LoggerFactory.getLogger(StableListener.class);
