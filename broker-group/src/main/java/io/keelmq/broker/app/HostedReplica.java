@@ -1,11 +1,10 @@
 package io.keelmq.broker.app;
 
-import io.keelmq.broker.serve.rpc.VoterAddresses;
-import io.keelmq.broker.Unreachable;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaVersion;
+import io.keelmq.broker.Unreachable;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.operate.inspect.Inspections;
 import io.keelmq.broker.operate.peers.BlockingPoll;
@@ -29,6 +28,7 @@ import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.Peers;
 import io.keelmq.broker.serve.rpc.ReportedIdentity;
+import io.keelmq.broker.serve.rpc.VoterAddresses;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.edge.guard.MemberCalls;
 import io.keelmq.raftlog.SegmentedLogOptions;
@@ -559,7 +559,10 @@ final class HostedReplica {
   boolean isInMinority() {
     return replica
         .filter(open -> open.leadership().leaderNode().isEmpty())
-        .filter(open -> 2 * open.unreachable().stream().map(Unreachable::node).distinct().count() > VoterAddresses.of(open, open).size())
+        .filter(
+            open ->
+                2 * open.unreachable().stream().map(Unreachable::node).distinct().count()
+                    > VoterAddresses.of(open, open).size())
         .isPresent();
   }
 

@@ -1,6 +1,5 @@
 package io.keelmq.broker.app;
 
-import java.time.Duration;
 import io.keelmq.broker.operate.peers.BlockingPoll;
 import io.keelmq.broker.operate.peers.LeadershipClaim;
 import io.keelmq.broker.serve.api.GrpcServers;
@@ -9,6 +8,7 @@ import io.keelmq.broker.serve.cluster.KnownRoutes;
 import io.keelmq.common.HostPort;
 import io.keelmq.server.OpsServer;
 import io.keelmq.server.Scheduler;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -64,7 +64,12 @@ final class StableAddressParts {
    * would otherwise take it too, and compete for it when it returns.
    */
   boolean canHold() {
-    return !isReleased && serves() && obstacle().isEmpty() && !groups.all().stream().filter(group -> !group.isEmpty()).allMatch(HostedReplica::isInMinority);
+    return !isReleased
+        && serves()
+        && obstacle().isEmpty()
+        && !groups.all().stream()
+            .filter(group -> !group.isEmpty())
+            .allMatch(HostedReplica::isInMinority);
   }
 
   void stopClaiming() {
@@ -74,7 +79,8 @@ final class StableAddressParts {
   /** Called after the transfer of leadership. gRPC clients then open new connections. */
   void stopListening() {
     if (listener.isPreferred()) {
-      // The poll closes that socket. Its clients may reconnect to this broker's other one, and would fail if that closed in their handshake.
+      // The poll closes that socket. Its clients may reconnect to this broker's other one, and
+      // would fail if that closed in their handshake.
       scheduler.sleep(HANDOVER);
     }
     timer.shutdown();

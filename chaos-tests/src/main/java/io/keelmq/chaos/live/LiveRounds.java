@@ -244,7 +244,8 @@ public final class LiveRounds {
 
     boolean movesAddress = keepalived.isPresent() && fault.hitsLeader();
     if (movesAddress) {
-      require(Waiting.until(WITHIN, () -> !holder().equals(victim)), fault, "the stable address stays");
+      require(
+          Waiting.until(WITHIN, () -> !holder().equals(victim)), fault, "the stable address stays");
     }
     faults.heal(List.of(victim));
     long healedMillis = clock.millis();
