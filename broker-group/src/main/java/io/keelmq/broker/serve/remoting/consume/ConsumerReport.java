@@ -51,8 +51,8 @@ record ConsumerReport(Kind kind, long startMillis, BitSet stored, BitSet missing
   }
 
   /**
-   * Must not go to a clustering push consumer. It would read the offsets that it lacks, and its
-   * pulls would then not show that it has fallen back.
+   * Must not go to a clustering push consumer that is starting. It would read the offsets that it
+   * lacks, and its pulls would then not show that it has fallen back.
    *
    * @param clientId Go needs its own, and the others take any
    */

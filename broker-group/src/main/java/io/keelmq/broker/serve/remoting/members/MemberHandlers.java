@@ -183,9 +183,9 @@ record MemberHandlers(
               "consumer group %.300s: expected %s"
                   .formatted(group, ResourceNames.CONSUMER_GROUP_RULE)));
     }
-    if (stuckPulls.mustDropQueues(connection, group)) {
-      return CompletableFuture.completedFuture(
-          list(MemberIds.getDefaultInstance(), Optional.empty()));
+    Optional<List<String>> withoutClient = stuckPulls.listWithoutClient(request, group);
+    if (withoutClient.isPresent()) {
+      return CompletableFuture.completedFuture(list(withoutClient.get(), Optional.empty()));
     }
     Session session = local.session(connection);
     Optional<Member> asker = session.member(group);
@@ -197,7 +197,10 @@ record MemberHandlers(
         leader
             .apply(question(session, group))
             .handle(
-                (ids, failure) -> failure == null ? list(ids, asker) : noList(request, failure)));
+                (ids, failure) ->
+                    failure == null
+                        ? list(ids.getClientIdsList(), asker)
+                        : noList(request, failure)));
   }
 
   private static ListMemberIdsRequest question(Session session, String group) {
@@ -223,8 +226,8 @@ record MemberHandlers(
   }
 
   /** A client that misses itself drops all its queues, so it is listed before its report is. */
-  private static Answer list(MemberIds listed, Optional<Member> asker) {
-    var ids = new TreeSet<>(listed.getClientIdsList());
+  private static Answer list(List<String> listed, Optional<Member> asker) {
+    var ids = new TreeSet<>(listed);
     asker.ifPresent(member -> ids.add(member.client().id()));
     return Answer.OK.withBody(new RemotingJson().put("consumerIdList", ids).bytes());
   }

@@ -36,6 +36,10 @@ final class QueueUse {
     boolean isBehind;
 
     long behindNanos;
+
+    boolean mayPull() {
+      return isPulled || pulledOffset != NONE;
+    }
   }
 
   private final Semaphore capacity;
@@ -90,7 +94,14 @@ final class QueueUse {
   /** False if the client has neither pulled a queue here nor made progress in it. */
   synchronized boolean mayPull(String group, String topic, int queue) {
     Use use = queues(group, topic).get(queue);
-    return use == null ? hasGaps : use.isPulled || use.pulledOffset != NONE;
+    return use == null ? hasGaps : use.mayPull();
+  }
+
+  /** The same for any queue of a group. */
+  synchronized boolean mayPull(String group) {
+    return hasGaps
+        || uses.getOrDefault(group, Map.of()).values().stream()
+            .anyMatch(queues -> queues.values().stream().anyMatch(Use::mayPull));
   }
 
   /** Null if the queue is not noted. */

@@ -7,25 +7,31 @@ import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.FindClientsRequest;
 import io.keelmq.v1.FoundClients;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Makes Go's push consumers give up pulls that wait at a dead connection, which they would keep for
- * 33 s. Such a consumer still commits its queues every 5 s, and so connects again. If neither that
- * connection nor one to another live broker pulls a committed queue, the client is asked to
- * rebalance, and gets empty lists of members until it has dropped the queues. Its next rebalance
- * takes them again, with new pulls. Thread-safe.
+ * Makes push consumers of Go and Java give up pulls that wait at a dead connection, which they
+ * would keep for 30 s. Such a consumer still commits its queues every 5 s, and so connects again.
+ * If neither that connection nor one to another live broker pulls a committed queue, the client is
+ * asked to rebalance, and gets lists of members without itself until it has dropped the queues. Its
+ * next rebalance takes them again, with new pulls. Thread-safe.
  */
 final class StuckPulls {
   /** A client asks either broker of its route for a list, so it may take several rebalances. */
   static final int MAX_NOTICES = 10;
 
   static final long NOTICE_EVERY_MILLIS = 200;
+
+  /** Java's client ignores an empty list. */
+  private static final String NO_MEMBER = "none";
 
   /** For each connection. Further topics wait for the next commit. */
   private static final int MAX_TOPICS = 256;
@@ -37,8 +43,15 @@ final class StuckPulls {
     /** The topics whose queues the client has not dropped yet, each with one of these queues. */
     final Map<Topic, Integer> stuck = new HashMap<>();
 
-    /** The groups with a repair, and whether it has come to the empty lists. */
+    /** The groups with a repair, and whether it has come to the lists without the client. */
     final Map<String, Boolean> groups = new HashMap<>();
+
+    /** A suspended Java consumer never pulls, so each group of Java is repaired only once. */
+    final Set<String> repaired = new HashSet<>();
+
+    void forget(String group) {
+      stuck.keySet().removeIf(topic -> topic.group().equals(group));
+    }
 
     boolean isStuck(String group) {
       return stuck.keySet().stream().anyMatch(topic -> topic.group().equals(group));
@@ -71,17 +84,19 @@ final class StuckPulls {
 
   /** See {@link ClientDirectory#checkPull}. */
   void check(Request commit, String group, String topic, int queue) {
-    if (!commit.frame().isFromGo()) {
+    boolean isJava = commit.frame().isFromJava();
+    if (!isJava && !commit.frame().isFromGo()) {
       return;
     }
     Session session = local.session(commit.connection());
-    if (session.queues.mayPull(group, topic, queue)
+    if ((isJava ? session.queues.mayPull(group) : session.queues.mayPull(group, topic, queue))
         || !session.member(group).map(Member::isPush).orElse(true)) {
       return;
     }
     Repairs repairs = of(session.connection);
     synchronized (repairs) {
-      if (repairs.stuck.size() >= MAX_TOPICS) {
+      if (repairs.stuck.size() + repairs.repaired.size() >= MAX_TOPICS
+          || repairs.repaired.contains(group)) {
         return;
       }
       repairs.stuck.put(new Topic(group, topic), queue);
@@ -92,15 +107,36 @@ final class StuckPulls {
     var unused =
         roster
             .apply(FindClientsRequest.newBuilder().setConsumerGroup(group).build())
-            .whenComplete(
-                (found, failure) -> {
-                  // Without a leader, the client could not take its queues again.
-                  keepStuck(session, group, Optional.ofNullable(found).map(GroupMembers::of));
-                  step(session, commit.scope(), group, 0);
-                });
+            // Without a leader, the client could not take its queues again.
+            .handle(
+                (found, failure) ->
+                    keepStuck(session, group, Optional.ofNullable(found).map(GroupMembers::of)))
+            .thenCompose(
+                isStuck ->
+                    isStuck && isJava
+                        ? IdleTopics.ask(commit)
+                            .thenAccept(topics -> keepIdle(session, group, topics))
+                        : CompletableFuture.completedFuture(null))
+            .whenComplete((checked, failure) -> step(session, commit.scope(), group, 0));
   }
 
-  private void keepStuck(Session session, String group, Optional<GroupMembers> members) {
+  /** Takes all topics of a Java consumer, because the reset has swallowed some of its commits. */
+  private static void keepIdle(Session session, String group, List<String> topics) {
+    boolean pullsAgain = session.queues.mayPull(group);
+    Repairs repairs = of(session.connection);
+    synchronized (repairs) {
+      repairs.forget(group);
+      if (!pullsAgain && !topics.isEmpty()) {
+        repairs.repaired.add(group);
+        topics.stream()
+            .limit(MAX_TOPICS)
+            .forEach(topic -> repairs.stuck.put(new Topic(group, topic), 0));
+      }
+    }
+  }
+
+  /** Returns whether a topic of the group is left. */
+  private boolean keepStuck(Session session, String group, Optional<GroupMembers> members) {
     Repairs repairs = of(session.connection);
     synchronized (repairs) {
       repairs
@@ -115,6 +151,7 @@ final class StuckPulls {
                               .anyMatch(
                                   presence ->
                                       presence.pulls(each.getKey().name(), each.getValue()))));
+      return repairs.isStuck(group);
     }
   }
 
@@ -128,7 +165,7 @@ final class StuckPulls {
             .orElseGet(() -> presence.connection().getHost().equals(session.host));
   }
 
-  /** The notice that follows the last empty list makes the client take its queues again. */
+  /** The notice that follows the last of these lists makes the client take its queues again. */
   private void step(Session session, NameScope scope, String group, int notices) {
     Repairs repairs = of(session.connection);
     boolean continues;
@@ -138,7 +175,7 @@ final class StuckPulls {
         repairs.groups.put(group, true);
       } else {
         repairs.groups.remove(group);
-        repairs.stuck.keySet().removeIf(topic -> topic.group().equals(group));
+        repairs.forget(group);
       }
     }
     if (continues || notices > 0) {
@@ -149,11 +186,18 @@ final class StuckPulls {
     }
   }
 
-  /** Whether the client is to get an empty list of a group's members. */
-  boolean mustDropQueues(Connection connection, String group) {
-    Repairs repairs = of(connection);
+  /** The list of members that makes the client drop its queues, if it is to do so. */
+  Optional<List<String>> listWithoutClient(Request request, String group) {
+    boolean isJava = request.frame().isFromJava();
+    if (isJava && local.session(request.connection()).queues.mayPull(group)) {
+      // Its pulls have failed by themselves, so it may be busy again.
+      return Optional.empty();
+    }
+    Repairs repairs = of(request.connection());
     synchronized (repairs) {
-      return repairs.groups.getOrDefault(group, false) && repairs.isStuck(group);
+      return repairs.groups.getOrDefault(group, false) && repairs.isStuck(group)
+          ? Optional.of(isJava ? List.of(NO_MEMBER) : List.of())
+          : Optional.empty();
     }
   }
 

@@ -215,7 +215,8 @@ final class FakeBrokers {
     }
 
     void commit(String topic, int queue) {
-      Request commit = request(RequestCode.SET_OFFSET, Map.of(), ByteString.EMPTY);
+      Request commit =
+          request(RequestCode.SET_OFFSET, Map.of("consumerGroup", GROUP), ByteString.EMPTY);
       broker.stuckPulls.check(commit, GROUP, topic, queue);
     }
 

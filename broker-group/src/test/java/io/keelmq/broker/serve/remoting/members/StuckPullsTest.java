@@ -3,11 +3,16 @@ package io.keelmq.broker.serve.remoting.members;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.broker.serve.remoting.members.FakeBrokers.Peer;
+import io.keelmq.remoting.Answer;
+import io.keelmq.remoting.MessageQueue;
+import io.keelmq.remoting.RemotingJson;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** A Go consumer has pulled at broker one, and comes to broker two. */
+/** A consumer has pulled at broker one, and comes to broker two. */
 class StuckPullsTest {
   private final FakeBrokers cluster = new FakeBrokers();
   private final Peer before = peer(cluster.one, "go");
@@ -111,10 +116,69 @@ class StuckPullsTest {
   @Test
   void leavesOtherLanguagesAlone() {
     killTheFirstBroker();
-    after.language = "JAVA";
+    after.language = "CPP";
 
     after.commit("t", 0);
 
+    assertLeftAlone();
+  }
+
+  /** A Java consumer commits one topic, and then reports on two. */
+  private void commitAsJava(String type, int cached, int inOrderlyListener) {
+    killTheFirstBroker();
+    after.language = "JAVA";
+    after.commit("t", 0);
+    var queues = new RemotingJson();
+    for (String topic : List.of("t", "%RETRY%" + FakeBrokers.GROUP)) {
+      queues.put(
+          new MessageQueue(topic, "keelmq", 0),
+          new RemotingJson()
+              .put("cachedMsgCount", cached)
+              .put("transactionMsgCount", inOrderlyListener));
+    }
+    RemotingJson report =
+        new RemotingJson()
+            .put("properties", new RemotingJson().put("PROP_CONSUME_TYPE", type))
+            .put("mqTable", queues);
+    after.connection.calls.remove(0).complete(Answer.OK.withBody(report.bytes()));
+  }
+
+  @Test
+  void makesAnIdleJavaConsumerDropAllItsTopics() {
+    commitAsJava(Session.PUSH, 0, 0);
+    after.beat();
+
+    assertEquals(List.of("none"), after.members());
+    runTimers();
+    assertEquals(List.of("go"), after.members());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"CONSUME_PASSIVELY,1,0", "CONSUME_PASSIVELY,0,1", "CONSUME_ACTIVELY,0,0"})
+  void leavesABusyOrPullingJavaConsumerAlone(String type, int cached, int inOrderlyListener) {
+    commitAsJava(type, cached, inOrderlyListener);
+
+    assertLeftAlone();
+  }
+
+  @Test
+  void stopsWhenAJavaConsumerPullsByItself() {
+    commitAsJava(Session.PUSH, 0, 0);
+
+    after.pull("t", 1);
+
+    assertEquals(List.of("go"), after.members());
+  }
+
+  @Test
+  void repairsASuspendedJavaConsumerOnlyOnce() {
+    commitAsJava(Session.PUSH, 0, 0);
+    runTimers();
+    after.connection.notices.clear();
+
+    after.commit("t", 0);
+
+    assertEquals(List.of(), after.connection.calls);
     assertLeftAlone();
   }
 
