@@ -188,7 +188,10 @@ export const quotas = () => async () => {
         { head: "Refused", value: (row) => row.refused },
       ]),
     ),
-    html`<p class="quiet">A limit applies at each broker. The use is that of the busiest one.</p>`,
+    html`<p class="quiet">
+      The rates of a consumer group apply to the whole cluster. Other limits apply at each broker,
+      and their use is that of the busiest one.
+    </p>`,
   ];
 };
 

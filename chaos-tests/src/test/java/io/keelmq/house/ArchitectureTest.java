@@ -115,7 +115,7 @@ class ArchitectureTest {
           broker.serve.admin            broker.serve.publish broker.serve.read broker.serve.rpc
           broker.serve.admin            broker.state.machine broker.state.model common server v1
           broker.serve.api              broker broker.memory broker.serve.access broker.serve.admin
-          broker.serve.api              broker.serve.catalogue broker.serve.cluster
+          broker.serve.api              broker.serve.catalogue broker.serve.cluster broker.serve.rates
           broker.serve.api              broker.serve.consume broker.serve.offsets
           broker.serve.api              broker.serve.publish broker.serve.read broker.serve.rpc
           broker.serve.api              broker.state.model common edge.connections edge.guard
@@ -127,7 +127,7 @@ class ArchitectureTest {
           broker.serve.cluster          server v1
           broker.serve.consume          broker broker.serve.catalogue broker.serve.filter
           broker.serve.consume          broker.serve.read broker.serve.rpc broker.state.machine
-          broker.serve.consume          broker.state.model common edge.guard v1
+          broker.serve.consume          broker.serve.rates broker.state.model common edge.guard v1
           broker.serve.filter
           broker.serve.offsets          broker broker.serve.catalogue broker.serve.rpc
           broker.serve.offsets          broker.state.machine broker.state.model
@@ -138,12 +138,13 @@ class ArchitectureTest {
           broker.serve.publish          broker broker.serve.rpc broker.state.machine
           broker.serve.publish          broker.state.model common edge.memory route server v1
           broker.serve.publish          broker.state.codec broker.serve.read
+          broker.serve.rates            access common v1
           broker.serve.read             broker broker.serve.filter broker.serve.rpc
           broker.serve.read             broker.state.machine broker.state.model common edge.guard
           broker.serve.read             route server v1
           broker.serve.remoting         broker.serve.cluster broker.serve.rpc
           broker.serve.remoting         common remoting rocketmq route server v1
-          broker.serve.remoting.consume access broker broker.state.machine rocketmq
+          broker.serve.remoting.consume access broker broker.serve.rates broker.state.machine rocketmq
           broker.serve.remoting.consume broker.serve.api broker.serve.offsets broker.serve.read
           broker.serve.remoting.consume broker.serve.remoting broker.serve.remoting.members
           broker.serve.remoting.consume broker.serve.remoting.message broker.serve.rpc
@@ -174,7 +175,7 @@ class ArchitectureTest {
           broker.serve.rocketmq.wire    broker.serve.polls
           broker.serve.rocketmq.wire    broker.serve.consume broker.serve.rpc broker.state.machine
           broker.serve.rocketmq.wire    broker.state.model common rocketmq rocketmq.v2 v1
-          broker.serve.rpc              broker broker.memory broker.state.machine
+          broker.serve.rpc              access broker broker.memory broker.serve.rates broker.state.machine
           broker.serve.rpc              broker.state.model common edge.connections edge.guard
           broker.serve.rpc              edge.memory rocketmq route server v1
 
@@ -261,7 +262,7 @@ class ArchitectureTest {
           io.grpc.               client.consume client.publish client.read client.route common
           io.grpc.               edge.connections edge.guard edge.memory nameserver
           io.grpc.               remoting.transport rocketmq server server.tls tls
-          io.grpc.               broker.replica.jraft broker.serve.remoting.pop
+          io.grpc.               broker.replica.jraft broker.serve.rates broker.serve.remoting.pop
           com.google.protobuf.   access broker.operate.console broker.operate.inspect
           com.google.protobuf.   broker.operate.remoting broker.operate.rocketmq
           com.google.protobuf.   broker.replica.datadir broker.replica.jraft broker.replica.snapshot

@@ -13,8 +13,8 @@ public final class QuotaSummary {
   private QuotaSummary() {}
 
   /**
-   * One row for each limit, with its highest use at a broker, and the delays and refusals of all
-   * brokers.
+   * One row for each limit, with its highest use at a broker or a consumer group's total rate, and
+   * the delays and refusals of all brokers.
    */
   public static List<QuotaUse> of(List<Quota> quotas, Collection<List<QuotaUse>> byBroker) {
     var rows = new LinkedHashMap<List<String>, QuotaUse.Builder>();
@@ -37,9 +37,17 @@ public final class QuotaSummary {
                 rows.computeIfPresent(
                     List.of(use.getSubject(), use.getKind()),
                     (key, row) ->
-                        row.setUsed(Math.max(row.getUsed(), use.getUsed()))
+                        row.setUsed(
+                                isOfCluster(use)
+                                    ? row.getUsed() + use.getUsed()
+                                    : Math.max(row.getUsed(), use.getUsed()))
                             .setDelayed(row.getDelayed() + use.getDelayed())
                             .setRefused(row.getRefused() + use.getRefused())));
     return rows.values().stream().map(QuotaUse.Builder::build).toList();
+  }
+
+  private static boolean isOfCluster(QuotaUse use) {
+    return use.getSubject().startsWith(Need.GROUP)
+        && !use.getKind().equals(QuotaKind.CONNECTIONS.fieldName());
   }
 }

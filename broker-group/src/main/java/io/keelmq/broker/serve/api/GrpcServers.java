@@ -25,6 +25,8 @@ import io.keelmq.broker.serve.consume.DeliveryPlanners;
 import io.keelmq.broker.serve.publish.BrokerProducers;
 import io.keelmq.broker.serve.publish.SingleSends;
 import io.keelmq.broker.serve.publish.TransactionChecks;
+import io.keelmq.broker.serve.rates.ConsumeRates;
+import io.keelmq.broker.serve.rates.TurnBook;
 import io.keelmq.broker.serve.rpc.ApiStats;
 import io.keelmq.broker.serve.rpc.BrokerGroups;
 import io.keelmq.broker.serve.rpc.ForwardedMethod;
@@ -50,6 +52,7 @@ import io.keelmq.server.OuterListener;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.server.tls.TlsOrPlaintext;
+import io.keelmq.v1.RatesGrpc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -140,6 +143,7 @@ public final class GrpcServers {
 
   private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(5);
   private static final int CHANNELZ_PAGE = 100;
+  private static final long BOOK_TURN_MILLIS = 1_000;
   private static final Duration CUT_OFF_CHECK_EVERY = Duration.ofSeconds(2);
 
   private final HostPort listen;
@@ -208,6 +212,16 @@ public final class GrpcServers {
     this.services =
         new PortServices(
             firstGroup, port, readers, forwarder, routes, security.accounts(), new SecureRandom());
+    ofBroker.add(new TurnBook(security.quotas(), port.nanoClock()).bindService());
+    port.setConsumeRates(
+        new ConsumeRates(
+            security.quotas(),
+            port.timer(),
+            request ->
+                groups()
+                    .peers()
+                    .callLeader(
+                        firstGroup, RatesGrpc.getBookTurnMethod(), request, BOOK_TURN_MILLIS)));
     setReady(false);
   }
 

@@ -263,6 +263,9 @@ final class DeliveryPlanner {
   }
 
   private List<Proposal> planEarly(List<NewMessages> sent) {
+    if (grants.isPaced()) {
+      return List.of();
+    }
     for (NewMessages some : sent) {
       if (some.topic().equals(topic)
           && some.bytes() <= GRANT_BYTES
@@ -604,8 +607,12 @@ final class DeliveryPlanner {
       grants.decided(stream);
       streams.goBehind(stream);
     } else {
+      long bytes = Math.min(GRANT_BYTES, MAX_UNSENT_BYTES - stream.unsentBytes);
       source
-          .plan(stream, Math.min(GRANT_BYTES, MAX_UNSENT_BYTES - stream.unsentBytes))
+          .plan(
+              stream,
+              Math.min(stream.credit, grants.messagesLeft()),
+              Math.min(bytes, grants.bytesLeft()))
           .ifPresent(this::grant);
     }
     return true;

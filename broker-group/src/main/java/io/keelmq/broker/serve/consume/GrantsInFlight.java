@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
+import io.keelmq.broker.serve.rates.Rate;
 import io.keelmq.broker.serve.rpc.InFlightBytes;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
@@ -33,7 +34,14 @@ final class GrantsInFlight {
   private static final long MAX_PAUSE_MILLIS = 640;
   private static final int MAX_DOUBLINGS = 6;
 
+  /** After this wait for the group's rate, grants are given up, so that their consumers can end. */
+  private static final long MAX_TURN_WAIT_MILLIS = 1_000;
+
   private static final Logger LOG = LoggerFactory.getLogger(GrantsInFlight.class);
+
+  private static final ProposalOutcome NO_TURN =
+      new ProposalOutcome.NotProposed(
+          ProposalOutcome.Reason.OVERLOADED, "the group's rate is used up");
 
   private final ServerContext context;
   private final String consumerGroup;
@@ -51,6 +59,9 @@ final class GrantsInFlight {
   /** The grants of the current pass, until {@link #flush}. */
   private List<Proposal> planned = new ArrayList<>();
 
+  private int plannedMessages;
+  private long plannedBytes;
+  private boolean awaitsTurn;
   private int inFlight;
   private int failuresInARow;
   private boolean pausing;
@@ -90,7 +101,29 @@ final class GrantsInFlight {
 
   /** Whether another grant may be proposed now. */
   boolean hasCapacity() {
-    return !pausing && inFlight < MAX_IN_FLIGHT;
+    return !pausing
+        && !awaitsTurn
+        && inFlight < MAX_IN_FLIGHT
+        && messagesLeft() > 0
+        && bytesLeft() > 0;
+  }
+
+  /** The messages that the group's rate allows in the further grants of this pass. */
+  long messagesLeft() {
+    return rate().messagesInTurn() - plannedMessages;
+  }
+
+  long bytesLeft() {
+    return rate().bytesInTurn() - plannedBytes;
+  }
+
+  /** Whether grants wait for the group's rate, so that none may be proposed early. */
+  boolean isPaced() {
+    return awaitsTurn || rate().isLimited();
+  }
+
+  private Rate rate() {
+    return context.port().consumeRates().of(consumerGroup);
   }
 
   boolean isIdle() {
@@ -108,6 +141,8 @@ final class GrantsInFlight {
     unsent.add(plan.bytes());
     stream.grantsInFlight++;
     inFlight++;
+    plannedMessages += plan.messages();
+    plannedBytes += plan.bytes();
     context.stats().grants.increment();
     planned.add(
         new Proposal(
@@ -131,8 +166,27 @@ final class GrantsInFlight {
 
   /** Proposes the grants together, so that a consumer of several queues waits for one entry. */
   void flush() {
-    if (!planned.isEmpty()) {
+    if (planned.isEmpty() || awaitsTurn) {
+      return;
+    }
+    if (plannedMessages == 0 || !rate().isLimited()) {
       context.replica().proposeAll(take());
+      return;
+    }
+    awaitsTurn = true;
+    context
+        .port()
+        .consumeRates()
+        .await(consumerGroup, plannedMessages, plannedBytes, MAX_TURN_WAIT_MILLIS)
+        .thenAccept(passes -> mail.post(() -> afterTurn(passes)));
+  }
+
+  private void afterTurn(boolean passes) {
+    awaitsTurn = false;
+    if (passes) {
+      context.replica().proposeAll(take());
+    } else {
+      take().forEach(grant -> grant.done().accept(NO_TURN));
     }
   }
 
@@ -140,6 +194,8 @@ final class GrantsInFlight {
   List<Proposal> take() {
     List<Proposal> taken = planned;
     planned = new ArrayList<>();
+    plannedMessages = 0;
+    plannedBytes = 0;
     return taken;
   }
 
@@ -166,6 +222,7 @@ final class GrantsInFlight {
         deliver(plan, lease);
       }
       retryStalled();
+      context.port().consumeRates().correct(consumerGroup, leased - plan.messages());
       if (leased == 0 && plan.messages() > 0) {
         context.stats().emptyGrants.increment();
       }

@@ -11,8 +11,11 @@ sealed interface PlanSource permits PlannerQueues, PlannerNames {
   /** Returns the next consumer to serve. Empty if there can be no messages for a waiting one. */
   Optional<Attachment> next();
 
-  /** Plans messages of about that many bytes for the consumer that {@link #next} has returned. */
-  Optional<GrantPlan> plan(Attachment stream, long bytes);
+  /**
+   * Plans up to that many messages, and about that many bytes, for the consumer that {@link #next}
+   * has returned.
+   */
+  Optional<GrantPlan> plan(Attachment stream, long mostMessages, long bytes);
 
   /**
    * Ends a plan.

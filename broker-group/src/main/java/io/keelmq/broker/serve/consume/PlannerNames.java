@@ -161,7 +161,7 @@ final class PlannerNames implements PlanSource {
   }
 
   @Override
-  public Optional<GrantPlan> plan(Attachment stream, long bytes) {
+  public Optional<GrantPlan> plan(Attachment stream, long mostMessages, long bytes) {
     Client client = clients.get(stream.clientId());
     if (!client.isRead) {
       client.isRead = true;
@@ -171,7 +171,7 @@ final class PlannerNames implements PlanSource {
     var unused = suspects.takeTurn(stream);
     var draft =
         new GrantDraft(
-            (int) Math.min(stream.credit, stream.maxBatchMessages()),
+            (int) Math.min(mostMessages, stream.maxBatchMessages()),
             bytes,
             hash -> false,
             times -> suspects.room(stream, times));

@@ -177,7 +177,7 @@ final class PlannerQueues implements PlanSource {
 
   /** Plans the next messages for one consumer, from the next queue. */
   @Override
-  public Optional<GrantPlan> plan(Attachment stream, long bytes) {
+  public Optional<GrantPlan> plan(Attachment stream, long mostMessages, long bytes) {
     BitSet active = stream.use().active;
     suspects.takeTurn(stream).ifPresent(turn -> stream.use().nextQueue = turn);
     PlannedQueue queue = queues.get(pick(stream.use()));
@@ -186,7 +186,7 @@ final class PlannerQueues implements PlanSource {
       active.clear(queue.queue());
       return Optional.empty();
     }
-    int messages = (int) Math.min(stream.credit, batchMessages(stream, queue));
+    int messages = (int) Math.min(mostMessages, batchMessages(stream, queue));
     GrantDraft draft =
         queue.draft(planning, messages, bytes, times -> suspects.room(stream, times));
     Optional<GrantPlan> plan = queue.plan(planning.with(filters), stream, draft);

@@ -1,8 +1,10 @@
 package io.keelmq.broker.serve.rpc;
 
 import io.grpc.Deadline;
+import io.keelmq.access.Quotas;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.memory.MemoryUse;
+import io.keelmq.broker.serve.rates.ConsumeRates;
 import io.keelmq.server.HostNames;
 import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
@@ -60,6 +62,7 @@ public final class PortContext {
   private final Set<Runnable> expiries = ConcurrentHashMap.newKeySet();
 
   private volatile Executor bodyReads;
+  private volatile ConsumeRates consumeRates;
   private volatile CheckOptions checks = CheckOptions.DEFAULTS;
 
   public PortContext(Scheduler scheduler, Timing timing, MemoryBudget memory) {
@@ -75,6 +78,8 @@ public final class PortContext {
     this.bodyReads = calls;
     this.nanoClock = scheduler::nanoTime;
     this.memory = memory;
+    this.consumeRates =
+        new ConsumeRates(new Quotas(nanoClock), timer, request -> new CompletableFuture<>());
     this.hostNames = new HostNames(scheduler);
     this.incidents = new Incidents(nanoClock);
     this.quietSenders = new QuietSenders(nanoClock);
@@ -110,6 +115,15 @@ public final class PortContext {
 
   public void readBodiesOn(Executor executor) {
     bodyReads = executor;
+  }
+
+  /** It limits no group until another one is set. */
+  public ConsumeRates consumeRates() {
+    return consumeRates;
+  }
+
+  public void setConsumeRates(ConsumeRates rates) {
+    consumeRates = rates;
   }
 
   public CheckOptions checks() {

@@ -49,6 +49,7 @@ import io.keelmq.v1.PopsGrpc;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.PublishRequest;
 import io.keelmq.v1.PullsGrpc;
+import io.keelmq.v1.RatesGrpc;
 import io.keelmq.v1.RemotingClientsGrpc;
 import io.keelmq.v1.SdkProducersGrpc;
 import io.keelmq.v1.SecurityGrpc;
@@ -115,6 +116,7 @@ public final class AccessRules {
             PopsGrpc.SERVICE_NAME,
             OffsetsGrpc.SERVICE_NAME,
             PullsGrpc.SERVICE_NAME,
+            RatesGrpc.SERVICE_NAME,
             RemotingClientsGrpc.SERVICE_NAME,
             SdkProducersGrpc.SERVICE_NAME,
             CatalogueGrpc.SERVICE_NAME)

@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.remoting.consume;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.keelmq.broker.ReadPoint;
+import io.keelmq.broker.serve.rates.Rate;
 import io.keelmq.broker.serve.read.QueueReads;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
@@ -82,6 +83,9 @@ final class Pull {
 
   /** The leader has messages that this broker's replica did not have. */
   private boolean replicaIsBehind;
+
+  /** The messages that the group's rate has allowed; 0 before the pull has had its turn. */
+  private int allowedByRate;
 
   Pull(Pulls pulls, Pulls.Call call, Pulls.Query query) {
     Request request = call.request();
@@ -245,7 +249,11 @@ final class Pull {
   }
 
   private Optional<FetchRequest.Builder> allowedFetch() {
-    long allowed = Math.min(query.maxMessages(), permit.allowedMessages());
+    Rate rate = rate();
+    long allowed =
+        Math.min(
+            Math.min(query.maxMessages(), permit.allowedMessages()),
+            allowedByRate > 0 ? allowedByRate : rate.messagesInTurn());
     if (allowed <= 0
         || (isOverdue() && !replicaIsBehind)
         || !connection.isWritable()
@@ -257,7 +265,11 @@ final class Pull {
             .fetch()
             .setConfirmEnd(replicaIsBehind)
             .setMaxMessages((int) allowed)
-            .setMaxBytes(query.maxBytes()));
+            .setMaxBytes((int) Math.min(query.maxBytes(), rate.bytesInTurn())));
+  }
+
+  private Rate rate() {
+    return context.port().consumeRates().of(at.group());
   }
 
   private Pulled encode(FetchResponse found) {
@@ -396,13 +408,26 @@ final class Pull {
   }
 
   private void deliver(Pulled pulled) {
-    if (Starts.meetsDeletion(session, offsetInLink(), pulled.found())) {
+    if (pulled.messages() > 0 && allowedByRate == 0 && rate().isLimited()) {
+      awaitTurn(pulled.messages(), pulled.recordBytes());
+    } else if (Starts.meetsDeletion(session, offsetInLink(), pulled.found())) {
       then(
           pulls.starts().noteDeletion(connection, session, link, query.offset(), pulled.found()),
           noted -> respond(pulled));
     } else {
       respond(pulled);
     }
+  }
+
+  /** The messages are read again afterwards, so that a waiting pull keeps none. */
+  private void awaitTurn(int messages, long bytes) {
+    long millis = Math.max(0, millisLeft()) + HELD_BACK_MILLIS / 2;
+    then(
+        context.port().consumeRates().await(at.group(), messages, bytes, millis),
+        passes -> {
+          allowedByRate = passes ? messages : 0;
+          attempt();
+        });
   }
 
   private void respond(Pulled pulled) {

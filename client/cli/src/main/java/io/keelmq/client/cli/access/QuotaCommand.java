@@ -29,8 +29,8 @@ public final class QuotaCommand extends ParentCommand {
   @Command(
       name = "set",
       description =
-          "Sets limits, which apply at each broker. 0 or unlimited removes one; the others"
-              + " stay.")
+          "Sets limits. A group's rates apply to the whole cluster, and the other limits at each broker."
+              + " 0 or unlimited removes one; the others stay.")
   static final class Put extends AccessCommand {
     @Parameters(paramLabel = "SUBJECT", description = SUBJECTS)
     String subject;

@@ -1,0 +1,65 @@
+package io.keelmq.broker.serve.rates;
+
+import io.grpc.stub.StreamObserver;
+import io.keelmq.access.Quotas;
+import io.keelmq.common.Observers;
+import io.keelmq.v1.BookTurnRequest;
+import io.keelmq.v1.BookTurnResponse;
+import io.keelmq.v1.RatesGrpc;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Gives out each group's time in the order of the requests, so that the turns of two brokers never
+ * overlap. A new leader starts with an empty book, and each broker may then still use one turn from
+ * the old one. Thread-safe.
+ */
+public final class TurnBook extends RatesGrpc.RatesImplBase {
+  /** So much unused time can still be booked. It makes up for the time that the calls take. */
+  private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** A later turn is not booked, so that a raised limit applies within this time. */
+  private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private record Booked(Rate rate, long untilNanos) {}
+
+  private final Quotas quotas;
+  private final LongSupplier nanos;
+
+  /** Only groups that have a quota. */
+  private final Map<String, Booked> groups = new HashMap<>();
+
+  public TurnBook(Quotas quotas, LongSupplier nanos) {
+    this.quotas = quotas;
+    this.nanos = nanos;
+  }
+
+  @Override
+  public void bookTurn(BookTurnRequest request, StreamObserver<BookTurnResponse> caller) {
+    Observers.respond(caller, book(request));
+  }
+
+  synchronized BookTurnResponse book(BookTurnRequest request) {
+    String group = request.getConsumerGroup();
+    Rate rate = Rate.of(quotas, group);
+    long now = nanos.getAsLong();
+    Booked before = groups.get(group);
+    if (before == null) {
+      groups.keySet().removeIf(other -> !Rate.of(quotas, other).isLimited());
+    }
+    long waitNanos =
+        before != null && before.rate().equals(rate)
+            ? Math.max(-CATCH_UP_NANOS, before.untilNanos() - now)
+            : 0;
+    if (waitNanos > MAX_WAIT_NANOS) {
+      return BookTurnResponse.newBuilder().setWaitNanos(MAX_WAIT_NANOS).build();
+    }
+    groups.put(group, new Booked(rate, now + waitNanos + request.getNanos()));
+    return BookTurnResponse.newBuilder()
+        .setBooked(true)
+        .setWaitNanos(Math.max(0, waitNanos))
+        .build();
+  }
+}

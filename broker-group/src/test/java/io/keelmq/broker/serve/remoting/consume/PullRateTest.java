@@ -1,0 +1,87 @@
+package io.keelmq.broker.serve.remoting.consume;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.keelmq.access.Quotas;
+import io.keelmq.broker.serve.api.testing.ApiCluster;
+import io.keelmq.broker.serve.api.testing.TestProducer;
+import io.keelmq.broker.serve.rates.ConsumeRates;
+import io.keelmq.remoting.RequestCode;
+import io.keelmq.testing.RemotingTestClient;
+import io.keelmq.v1.BookTurnRequest;
+import io.keelmq.v1.BookTurnResponse;
+import io.keelmq.v1.Quota;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A Remoting consumer of a group that may get 100 messages a second. */
+class PullRateTest {
+  private final ConsumerServices services = new ConsumerServices();
+  private final List<BookTurnRequest> turns = new ArrayList<>();
+  private final ApiCluster cluster =
+      new ApiCluster(
+          1,
+          1,
+          (starting, node, server) -> {
+            services.serve(starting, node, server);
+            var quotas = new Quotas(server.port().nanoClock());
+            quotas.replace(
+                List.of(Quota.newBuilder().setSubject("Group:g").setReceiveMessages(100).build()));
+            server
+                .port()
+                .setConsumeRates(new ConsumeRates(quotas, server.port().timer(), this::book));
+          });
+
+  private CompletableFuture<BookTurnResponse> book(BookTurnRequest request) {
+    turns.add(request);
+    return CompletableFuture.completedFuture(BookTurnResponse.newBuilder().setBooked(true).build());
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void aPullGetsOneTurnAndBooksOnlyTheMessagesThatItHas() {
+    cluster.reportFirstGroup();
+    cluster.group.raised();
+    cluster.createTopic("t", 1);
+    TestProducer producer = TestProducer.open(cluster.asyncStreams(0), "p", 0);
+    producer.opened();
+    for (int sequence = 1; sequence <= 7; sequence++) {
+      producer.publish(sequence, ApiCluster.run("t", 0, "m"));
+      producer.receipt();
+    }
+    RemotingTestClient client = services.connect(cluster, 0);
+    var fields = new HashMap<>(Map.of("consumerGroup", "g", "topic", "t", "queueId", "0"));
+    client.call(RequestCode.GET_OFFSET.number(), fields);
+    fields.putAll(
+        Map.of(
+            "maxMsgNums",
+            "32",
+            "commitOffset",
+            "0",
+            "subscription",
+            "*",
+            "subVersion",
+            "1",
+            "sysFlag",
+            "5"));
+
+    var nextOffsets = new ArrayList<>(List.of("0"));
+    for (int pull = 0; pull < 3; pull++) {
+      fields.put("queueOffset", nextOffsets.get(pull));
+      nextOffsets.add(client.call(RequestCode.PULL.number(), fields).field("nextBeginOffset"));
+    }
+
+    assertEquals(List.of("0", "5", "7", "7"), nextOffsets);
+    assertEquals(
+        List.of(50_000_000L, 20_000_000L), turns.stream().map(BookTurnRequest::getNanos).toList());
+  }
+}
