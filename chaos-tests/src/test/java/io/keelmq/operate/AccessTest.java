@@ -358,7 +358,11 @@ class AccessTest {
         ProductionExamination.of(
             root.admin().clusterStatus(), address -> root.admin().describeServer(address, false));
 
-    assertEquals(List.of("set ops.tls=on"), gaps.stream().map(Finding::action).toList());
+    assertEquals(
+        List.of(
+            "give all brokers the same client.stable.listen, or a load balancer: see docs/stable-address.md",
+            "set ops.tls=on"),
+        gaps.stream().map(Finding::action).toList());
   }
 
   @Test
