@@ -29,10 +29,12 @@ public final class SingleSends {
   /** The objects of a waiting send. */
   private static final int OVERHEAD_BYTES = 1 << 10;
 
+  private final BrokerProducers producers;
   private final SendLanes lanes;
   private final AtomicLong waitingBytes = new AtomicLong();
 
   public SingleSends(BrokerProducers producers) {
+    this.producers = producers;
     // A call does not know its event loop. Tasks run on the thread that adds them, in turn.
     this.lanes =
         new SendLanes(
@@ -52,6 +54,12 @@ public final class SingleSends {
       OwnerSend.start(here, run, caller);
       return;
     }
+    int position = position(run.request(), layout.get());
+    if (producers.ownerOrFirst(layout.get(), position).watch().isCutOff()) {
+      // Only a call of its own knows the client's connection, and sends it to another broker.
+      OwnerSend.start(here, run, caller);
+      return;
+    }
     // Carries the deadline and the user of the call.
     Context call = Context.current();
     // The message waits both as an object and as bytes.
@@ -62,7 +70,7 @@ public final class SingleSends {
             .store(
                 run,
                 layout.get(),
-                position(run.request(), layout.get()),
+                position,
                 result -> call.run(() -> startAlone(here, run, result)))
             .whenComplete(
                 (response, failure) -> {
