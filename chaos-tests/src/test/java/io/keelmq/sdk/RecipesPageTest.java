@@ -124,7 +124,7 @@ class RecipesPageTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"REMOTING_5", "SDK"})
+  @EnumSource
   void onlyTheUnpaidOrderIsCancelled(Client client) throws Exception {
     Page recipe = section("A payment timeout");
 

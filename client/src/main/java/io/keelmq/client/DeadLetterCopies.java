@@ -1,5 +1,6 @@
 package io.keelmq.client;
 
+import io.keelmq.common.TimerProperties;
 import io.keelmq.v1.Message;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -20,7 +21,7 @@ public record DeadLetterCopies(String group) {
   private static final int MAX_MESSAGE_ID_BYTES = 128;
 
   public Message of(ReadMessage dead) {
-    var message = dead.message().toBuilder().setMessageId(newId(dead));
+    var message = TimerProperties.removeFrom(dead.message().toBuilder()).setMessageId(newId(dead));
     if (!dead.messageId().isEmpty() && !dead.properties().containsKey(ORIGINAL_ID)) {
       // A message that was dead-lettered twice keeps its first id.
       message.putProperties(ORIGINAL_ID, dead.messageId());

@@ -1,5 +1,6 @@
 package io.keelmq.client;
 
+import io.keelmq.common.TimerProperties;
 import java.time.Instant;
 import java.util.List;
 
@@ -28,5 +29,12 @@ public record HeldMessage(
 
   public HeldMessage {
     messages = List.copyOf(messages);
+  }
+
+  /** Empty if it has none, or if the broker could not read the message. */
+  public String timerKey() {
+    return messages.isEmpty()
+        ? ""
+        : messages.get(0).properties().getOrDefault(TimerProperties.KEY, "");
   }
 }

@@ -44,6 +44,7 @@ public final class HeldMessages {
   /**
    * The queue and offset of a committed half message. The offset is {@link Receipt#NO_OFFSET} if
    * the queue was replaced after the send: the message then reaches the new queue a moment later.
+   * It is so too for a message with a timer key or a delay.
    */
   public record Placed(String topic, int queue, long offset) {}
 
@@ -94,7 +95,7 @@ public final class HeldMessages {
    * @param afterHeldId the last id of the previous result; empty: from the beginning
    */
   public List<HeldMessage> list(String topic, int max, String afterHeldId) {
-    List<String> groups = List.copyOf(core.topics().find(topic, timeout).groups());
+    List<String> groups = core.topics().groupsWithPending(topic, timeout);
     int from = 0;
     if (!afterHeldId.isEmpty() && groups.size() > 1) {
       String holder = holder(groups, afterHeldId);

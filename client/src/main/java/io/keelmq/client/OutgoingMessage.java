@@ -1,6 +1,7 @@
 package io.keelmq.client;
 
 import com.google.protobuf.ByteString;
+import io.keelmq.common.TimerProperties;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -380,6 +381,29 @@ public final class OutgoingMessage {
     public Builder firstCheck(Duration afterwards) {
       firstCheckMillis = Options.positive("firstCheck", afterwards).toMillis();
       return this;
+    }
+
+    /**
+     * Replaces the delayed message that has this key in the topic, in one step. A half message does
+     * so at its commit. Without a delay, the message is due at once. At most 255 bytes.
+     */
+    public Builder timerKey(String key) {
+      return property(TimerProperties.KEY, key);
+    }
+
+    /**
+     * Makes the message remove the delayed one that has this key in the topic. It is not delivered
+     * itself. Its {@link Receipt#heldId} names the removed message, and is empty if none was
+     * pending. A half message cancels at its commit, and its receipt has its own id.
+     */
+    public Builder cancelTimer(String key) {
+      return timerKey(key).property(TimerProperties.CANCEL, "true");
+    }
+
+    /** For {@link Producer#sendHalf}: the time from the commit to the delivery, up to 40 days. */
+    public Builder delayAfterCommit(Duration delay) {
+      long millis = Options.positive("delayAfterCommit", delay).toMillis();
+      return property(TimerProperties.DELAY, Long.toString(millis));
     }
 
     public OutgoingMessage build() {

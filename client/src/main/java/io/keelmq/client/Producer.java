@@ -20,7 +20,8 @@ import java.util.concurrent.CompletableFuture;
  * <p>The queue of a message is the explicit one; otherwise, on a topic of type PRIORITY, that of
  * its priority; otherwise {@link QueueChoice} of its message group or its first key; otherwise
  * batches use the queues in turn. While that queue moves to another broker group, the message waits
- * for it, up to the delivery timeout. The order of messages stays the same.
+ * for it, up to the delivery timeout. The order of messages stays the same. Messages with a timer
+ * key keep their order over all queues.
  *
  * <p>Futures complete on the client's thread: their callbacks must not block; use the {@code
  * ...Async} variants for work.
@@ -88,6 +89,15 @@ public final class Producer implements AutoCloseable {
   /** Rolls back a half message; see {@link HeldMessages#rollback}. */
   public CompletableFuture<Void> rollback(Receipt half) {
     return held.rollback(half.topic(), heldId(half));
+  }
+
+  /**
+   * Removes the delayed message that has a timer key in a topic; otherwise as {@link #send}.
+   *
+   * @return false if none was pending: it was due or cancelled before, or never sent
+   */
+  public CompletableFuture<Boolean> cancelTimer(String topic, String key) {
+    return send(OutgoingMessage.builder(topic).cancelTimer(key).build()).thenApply(Receipt::isHeld);
   }
 
   /** Recalls a delayed message; see {@link HeldMessages#recall}. */

@@ -7,7 +7,8 @@ package io.keelmq.client;
  *     or half message
  * @param duplicate true if a retry found that the message's batch was already stored; the message
  *     is still stored only once
- * @param heldId the id of a pending message for {@link HeldMessages}; empty for all others
+ * @param heldId the id of a pending message for {@link HeldMessages}; empty for all others. See
+ *     also {@link OutgoingMessage.Builder#cancelTimer}
  */
 public record Receipt(
     String topic, int queue, long offset, String messageId, boolean duplicate, String heldId) {

@@ -349,6 +349,18 @@ public final class TopicLayout {
     return (int) IntStream.range(0, oldest).filter(other -> replaced(other) == 0).count();
   }
 
+  /** The head at a position. While it moves, the oldest queue that has had the position. */
+  public int queueAt(int position) {
+    OptionalInt head = head(position);
+    return head.isPresent()
+        ? head.getAsInt()
+        : IntStream.range(0, queues())
+            .filter(queue -> replaced(queue) == 0)
+            .skip(position)
+            .findFirst()
+            .orElse(0);
+  }
+
   /** How many queues came before this one at its position among the heads. */
   public int replaced(int queue) {
     int count = 0;

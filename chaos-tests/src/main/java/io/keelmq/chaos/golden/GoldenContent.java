@@ -20,6 +20,7 @@ import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
+import io.keelmq.broker.state.model.TimerOptions;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.local.Waiting;
@@ -607,7 +608,8 @@ final class GoldenContent {
     String name = "golden-changed";
     putTopic(newTopic(name, TopicType.NORMAL, 1));
     ByteBuffer record = record();
-    var placing = new Placing(0, true, 86_400_000, new CheckSchedule(60_000, 300), true);
+    var placing =
+        new Placing(0, true, 86_400_000, new CheckSchedule(60_000, 300), true, TimerOptions.NONE);
     store(
         batchOf("golden-client").addRuns(run(placing, name, record).addMessageIds("scheduled")),
         record);

@@ -101,7 +101,9 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
             .reach(
                 change.hasQueue()
                     ? List.of(queries().groupOf(change.getTopic(), change.getQueue()))
-                    : queries().groupsOf(change.getTopic()),
+                    : change.getDelete()
+                        ? queries().groupsWithPending(change.getTopic())
+                        : queries().groupsOf(change.getTopic()),
                 InspectGrpc.getPreviewTopicChangeMethod(),
                 group -> change);
     var all = TopicLoss.newBuilder().addAllUnreachableGroups(reached.unreachable());
@@ -150,9 +152,11 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
   @Override
   public FindMessagesResponse find(FindMessagesRequest request) {
     List<String> groups =
-        request.hasQueue()
-            ? List.of(queries().groupOf(request.getTopic(), request.getQueue()))
-            : List.copyOf(queries().groupsOf(request.getTopic()));
+        request.getPending()
+            ? queries().groupsWithPending(request.getTopic())
+            : request.hasQueue()
+                ? List.of(queries().groupOf(request.getTopic(), request.getQueue()))
+                : List.copyOf(queries().groupsOf(request.getTopic()));
     if (!request.getBrokerGroup().isEmpty()) {
       // In a cluster with one group, calls name no group.
       String only =

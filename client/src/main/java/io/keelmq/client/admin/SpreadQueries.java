@@ -89,6 +89,11 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
         : core.topics().find(topic, timeout).groups();
   }
 
+  /** Those of the topic, and the one that has its timer keys. */
+  List<String> groupsWithPending(String topic) {
+    return groupsOf(topic).equals(FIRST) ? FIRST : core.topics().groupsWithPending(topic, timeout);
+  }
+
   /** Any group of the topic can refuse an unknown queue. */
   String groupOf(String topic, int queue) {
     String any = groupsOf(topic).iterator().next();

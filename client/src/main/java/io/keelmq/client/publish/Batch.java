@@ -92,6 +92,7 @@ final class Batch {
 
   Set<TopicQueue> queues() {
     return runs.stream()
+        .filter(run -> !run.get(0).hasTimerKey())
         .map(run -> new TopicQueue(run.get(0).topic, run.get(0).queue))
         .collect(Collectors.toSet());
   }

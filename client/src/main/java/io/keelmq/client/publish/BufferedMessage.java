@@ -1,6 +1,7 @@
 package io.keelmq.client.publish;
 
 import io.keelmq.client.Receipt;
+import io.keelmq.common.TimerProperties;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
@@ -52,8 +53,8 @@ final class BufferedMessage {
    * @param half true: when its transaction is committed
    * @param firstCheckMillis 0: the broker's default
    */
-  record Placing(long deliverAtMillis, boolean half, long firstCheckMillis) {
-    static final Placing AT_ONCE = new Placing(0, false, 0);
+  record Placing(long deliverAtMillis, boolean half, long firstCheckMillis, TimerProperties timer) {
+    static final Placing AT_ONCE = new Placing(0, false, 0, TimerProperties.NONE);
   }
 
   /**
@@ -81,13 +82,18 @@ final class BufferedMessage {
     this.queues = queues;
   }
 
-  /** Whether it is a delayed or half message. */
+  /** Whether it is a delayed or half message, or has timer properties. */
   boolean isPending() {
-    return placing.half() || placing.deliverAtMillis() != 0;
+    return placing.half() || placing.deliverAtMillis() != 0 || !placing.timer().isNone();
+  }
+
+  /** Whether it goes to the first broker group, which takes it even if its queue closes. */
+  boolean hasTimerKey() {
+    return placing.timer().hasKey();
   }
 
   boolean isFor(Batch.TopicQueue wanted) {
-    return queue == wanted.queue() && topic.equals(wanted.topic());
+    return queue == wanted.queue() && !hasTimerKey() && topic.equals(wanted.topic());
   }
 
   /** Whether the message is for the queue, or its batch can choose it. */

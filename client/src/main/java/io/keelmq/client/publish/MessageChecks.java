@@ -9,6 +9,7 @@ import static io.keelmq.common.MessageLimits.MAX_PROPERTIES_BYTES;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.common.MessageLimits;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.v1.Code;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -25,7 +26,8 @@ final class MessageChecks {
   static void check(OutgoingMessage message, boolean half) {
     if (half && (message.delay().isPresent() || message.deliverAt().isPresent())) {
       throw new RequestRejected(
-          Code.INVALID_ARGUMENT, "a half message cannot have a delivery time");
+          Code.INVALID_ARGUMENT,
+          "a half message cannot have a delivery time: use delayAfterCommit");
     }
     if (!half && message.firstCheck().isPresent()) {
       throw new RequestRejected(
@@ -60,6 +62,14 @@ final class MessageChecks {
     checkTag(message.tag());
     checkKeys(message);
     checkProperties(message);
+  }
+
+  static TimerProperties timer(OutgoingMessage message) {
+    try {
+      return TimerProperties.of(message.properties());
+    } catch (TimerProperties.Invalid invalid) {
+      throw new RequestRejected(invalid.code(), invalid.getMessage());
+    }
   }
 
   private static void checkTag(String tag) {

@@ -45,6 +45,18 @@ final class OpenQueues {
     outdated = true;
   }
 
+  /** Chooses the queue of a message with a timer key, which does not wait for a move. */
+  void chooseForTimer(BufferedMessage message, String key, int priority) {
+    if (!message.hasOwnQueue) {
+      int position =
+          layout.type() == TopicType.PRIORITY
+              ? Math.min(priority, layout.heads() - 1)
+              : TopicLayout.headFor(
+                  key.isEmpty() ? message.placing.timer().key() : key, layout.heads());
+      message.aim(layout.queueAt(position), BufferedMessage.NO_CHOICE);
+    }
+  }
+
   /**
    * Chooses the queue of a message.
    *

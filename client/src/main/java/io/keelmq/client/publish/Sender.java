@@ -9,6 +9,7 @@ import io.keelmq.client.Receipt;
 import io.keelmq.client.publish.BufferedMessage.Placing;
 import io.keelmq.client.route.ClientCore;
 import io.keelmq.client.route.RandomIds;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.Code;
 import java.time.Duration;
@@ -80,7 +81,10 @@ public final class Sender implements ClientCore.Resource {
   public CompletableFuture<Receipt> send(OutgoingMessage message, boolean half) {
     checkOpen();
     MessageChecks.check(message, half);
+    Placing placing = placing(message, half);
     TopicSender topic = topicOf(message);
+    Optional<PublishSession> first =
+        placing.timer().hasKey() ? Optional.of(firstSession(topic)) : Optional.empty();
     String id = message.messageId();
     if (id.isEmpty()) {
       id = idPrefix + Long.toString(idSequence.incrementAndGet(), Character.MAX_RADIX);
@@ -89,7 +93,6 @@ public final class Sender implements ClientCore.Resource {
     byte[] record =
         Records.encode(
             message, id, born.isPresent() ? born.get().toEpochMilli() : core.clock().millis());
-    Placing placing = placing(message, half);
     reserve(record.length);
     var buffered =
         new BufferedMessage(
@@ -101,7 +104,11 @@ public final class Sender implements ClientCore.Resource {
             placing);
     counters.acceptedMessages.increment();
     String key = TopicLayout.keyOf(message.messageGroup(), message.keys());
-    topic.add(buffered, key, message.priority());
+    if (first.isPresent()) {
+      topic.addTimer(buffered, key, message.priority(), first.get());
+    } else {
+      topic.add(buffered, key, message.priority());
+    }
     if (closed) {
       // The message may have been added after the session closed, so nothing would settle it.
       buffered.result.completeExceptionally(
@@ -130,18 +137,23 @@ public final class Sender implements ClientCore.Resource {
     return topic;
   }
 
-  private Placing placing(OutgoingMessage message, boolean half) {
-    if (half) {
-      return new Placing(0, true, message.firstCheck().map(Duration::toMillis).orElse(0L));
-    }
-    if (message.delay().isPresent()) {
-      return delayed(core.clock().instant().plus(message.delay().get()));
-    }
-    return message.deliverAt().map(Sender::delayed).orElse(Placing.AT_ONCE);
+  /** The session with the broker group that has the timer keys. */
+  private PublishSession firstSession(TopicSender topic) {
+    return session(topic.onlyGroup().orElseGet(() -> core.topics().firstGroup(options.maxBlock())));
   }
 
-  private static Placing delayed(Instant until) {
-    return new Placing(until.toEpochMilli(), false, 0);
+  private Placing placing(OutgoingMessage message, boolean half) {
+    TimerProperties timer = MessageChecks.timer(message);
+    if (half) {
+      return new Placing(0, true, message.firstCheck().map(Duration::toMillis).orElse(0L), timer);
+    }
+    Optional<Instant> due =
+        message.delay().isPresent()
+            ? Optional.of(core.clock().instant().plus(message.delay().get()))
+            : message.deliverAt();
+    return due.isEmpty() && timer.isNone()
+        ? Placing.AT_ONCE
+        : new Placing(due.map(Instant::toEpochMilli).orElse(0L), false, 0, timer);
   }
 
   /** Waits for a result of {@link #send}. */
@@ -158,6 +170,19 @@ public final class Sender implements ClientCore.Resource {
         PublishSession session = session(group);
         core.loop().execute(() -> session.answerChecks(checks.get()));
       }
+      answerChecksOfTimers(topic);
+    }
+  }
+
+  /** The first group has half messages with timer keys even if it has no queue of their topic. */
+  private void answerChecksOfTimers(String topic) {
+    if (core.routes().topic(topic).filter(layout -> layout.version() > 0).isPresent()) {
+      // If the group does not answer, the routes change when it is back.
+      var unused =
+          core.topics()
+              .askFirstGroup(options.deliveryTimeout())
+              .thenAcceptAsync(
+                  first -> session(first).answerChecks(checks.orElseThrow()), core.loop()::execute);
     }
   }
 
@@ -170,6 +195,7 @@ public final class Sender implements ClientCore.Resource {
           .ifPresent(
               layout ->
                   layout.groups().forEach(group -> session(group).answerChecks(checks.get())));
+      answerChecksOfTimers(topic);
     }
   }
 

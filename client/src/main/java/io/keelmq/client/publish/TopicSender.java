@@ -40,7 +40,8 @@ import java.util.function.Function;
  *   <li>The messages that wait go to the new queue, the oldest first. Then callers use it.
  * </ol>
  *
- * <p>Any thread may call {@link #add}, {@link #knows} and {@link #name}; the loop owns the rest.
+ * <p>Any thread may call {@link #add}, {@link #addTimer}, {@link #onlyGroup}, {@link #knows} and
+ * {@link #name}; the loop owns the rest.
  */
 final class TopicSender {
 
@@ -156,6 +157,21 @@ final class TopicSender {
       added =
           group.isPresent() ? sessions.apply(group.get()).add(message, now) : letWait(message, now);
     } while (!added);
+  }
+
+  /** As {@link #add}, for a message with a timer key. */
+  void addTimer(BufferedMessage message, String key, int priority, PublishSession first) {
+    OpenQueues now;
+    do {
+      now = open;
+      now.chooseForTimer(message, key, priority);
+    } while (!first.add(message, now));
+  }
+
+  /** The broker group of a topic that was never spread, which is the first one. */
+  Optional<String> onlyGroup() {
+    TopicLayout layout = open.layout();
+    return layout.version() == 0 ? layout.groupOf(0) : Optional.empty();
   }
 
   private boolean letWait(BufferedMessage message, OpenQueues now) {

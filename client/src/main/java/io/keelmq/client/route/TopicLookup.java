@@ -9,8 +9,9 @@ import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.DescribeTopicRequest;
 import io.keelmq.v1.ListBrokerGroupsRequest;
-import io.keelmq.v1.ListBrokerGroupsResponse;
 import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -84,19 +85,36 @@ public final class TopicLookup {
    * @throws Unavailable if no broker answers in time
    */
   public String firstGroup(Duration patience) {
-    if (first.isEmpty()) {
-      ListBrokerGroupsResponse found =
-          calls.join(
-              calls.call(
-                  AdminGrpc.getListBrokerGroupsMethod(),
-                  ListBrokerGroupsRequest.getDefaultInstance(),
-                  Calls.Repeat.QUERY,
-                  "",
-                  patience),
-              patience);
-      first = found.getGroups(0).getBrokerGroup();
+    return first.isEmpty() ? calls.join(askFirstGroup(patience), patience) : first;
+  }
+
+  /** {@link #firstGroup}, without blocking. */
+  public CompletableFuture<String> askFirstGroup(Duration patience) {
+    if (!first.isEmpty()) {
+      return CompletableFuture.completedFuture(first);
     }
-    return first;
+    return calls
+        .call(
+            AdminGrpc.getListBrokerGroupsMethod(),
+            ListBrokerGroupsRequest.getDefaultInstance(),
+            Calls.Repeat.QUERY,
+            "",
+            patience)
+        .thenApply(
+            found -> {
+              first = found.getGroups(0).getBrokerGroup();
+              return first;
+            });
+  }
+
+  /** The broker groups that can have pending messages of a topic. The first has its timer keys. */
+  public List<String> groupsWithPending(String topic, Duration patience) {
+    TopicLayout layout = find(topic, patience);
+    var groups = new LinkedHashSet<>(layout.groups());
+    if (layout.version() > 0) {
+      groups.add(firstGroup(patience));
+    }
+    return List.copyOf(groups);
   }
 
   private String anyGroup(Duration patience) {

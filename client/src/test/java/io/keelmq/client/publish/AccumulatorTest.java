@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.client.publish.Accumulator.Added;
 import io.keelmq.client.publish.Batch.TopicQueue;
 import io.keelmq.client.publish.BufferedMessage.Placing;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.TopicType;
 import java.util.BitSet;
@@ -65,7 +66,7 @@ class AccumulatorTest {
   @CsvSource({"4, 0, 4096", "2000, 0, 1024", "1, 5, 1024"})
   void aBatchHasNoMoreRunsThanTheBrokerAccepts(int queues, long deliverAtMillis, int expected) {
     var large = new Accumulator(1 << 20, 4_096);
-    var placing = new Placing(deliverAtMillis, false, 0);
+    var placing = new Placing(deliverAtMillis, false, 0, TimerProperties.NONE);
     for (int i = 0; i < 5_000; i++) {
       large.add(new BufferedMessage("orders", i % queues, "m" + i, new byte[1], i, placing), open);
     }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
 import io.keelmq.client.publish.BufferedMessage.Placing;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.v1.PublishRequest;
 import io.keelmq.v1.Run;
 import java.io.ByteArrayOutputStream;
@@ -23,8 +24,8 @@ class RequestBytesTest {
             message(3, 10, Placing.AT_ONCE),
             message(0, 40_000, Placing.AT_ONCE),
             message(3, 200, Placing.AT_ONCE),
-            message(3, 1, new Placing(0, true, 9)),
-            message(3, 1, new Placing(77, false, 0)));
+            message(3, 1, new Placing(0, true, 9, TimerProperties.NONE)),
+            message(3, 1, new Placing(77, false, 0, TimerProperties.NONE)));
     var batch = new Batch(messages, any -> 0);
     batch.sequence = 300;
     var drained = new ByteArrayOutputStream();

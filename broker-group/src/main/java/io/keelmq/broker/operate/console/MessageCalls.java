@@ -6,6 +6,7 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.MessagePlace;
 import io.keelmq.client.Receipt;
 import io.keelmq.common.Quantities;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
@@ -88,7 +89,7 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
     return send(
         // In the original's queue, the copy stays with its key whichever client has sent that.
         SendRequest.newBuilder().setTopic(shown.getTopic()).setQueue(shown.getQueue()),
-        message.toBuilder()
+        TimerProperties.removeFrom(message.toBuilder())
             .setMessageId(given.text("id"))
             .clearDueMillis()
             .putProperties(DeadLetterCopies.ORIGINAL_ID, message.getMessageId()));

@@ -336,14 +336,7 @@ final class MessageSearch {
 
   /** A position cannot point into a pending run, so only the limit on bytes ends one early. */
   private void search(StateRecords.HeldRun held) throws RunRecords.NotReadable {
-    var pending =
-        HeldMessage.newBuilder()
-            .setHeldId(context.heldName(held.id()))
-            .setCount(held.run().count())
-            .setHalf(held.half())
-            .setDueMillis(held.dueMillis())
-            .setChecks(held.checks())
-            .setHeardChecks(held.heard());
+    HeldMessage.Builder pending = ReplyMapper.held(held, context.heldName(held.id()));
     records.seek(held.run(), held.run().firstOffset());
     for (int i = 0; i < held.run().count() && answerBytes < 4 * MAX_ANSWER_BYTES; i++) {
       RecordHead record = nextRecord();

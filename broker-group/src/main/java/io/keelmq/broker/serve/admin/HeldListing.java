@@ -7,6 +7,7 @@ import io.keelmq.broker.serve.publish.TransactionChecks;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.read.RecordCut;
 import io.keelmq.broker.serve.rpc.HeldName;
+import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.StateView;
@@ -108,16 +109,7 @@ public final class HeldListing {
   }
 
   private HeldMessage.Builder message(HeldRun held, Optional<ByteBuffer> stored) {
-    var message =
-        HeldMessage.newBuilder()
-            .setHeldId(context.heldName(held.id()))
-            .setQueue(held.queue())
-            .setCount(held.run().count())
-            .setHalf(held.half())
-            .setDueMillis(held.dueMillis())
-            .setChecks(held.checks())
-            .setHeardChecks(held.heard())
-            .setStoredMillis(held.run().timeMillis());
+    HeldMessage.Builder message = ReplyMapper.held(held, context.heldName(held.id()));
     stored.ifPresent(bytes -> message.setRecords(records(held, bytes)));
     return message;
   }

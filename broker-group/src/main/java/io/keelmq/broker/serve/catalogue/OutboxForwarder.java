@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the due messages of sealed queues to the queues that continue them, while this replica
- * leads. A message leaves the outbox only after the other queue has stored it. Nothing survives a
- * crash: the outbox shows what is left to do.
+ * Sends the due messages of the outbox to their queues, or to those that continue them, while this
+ * replica leads. A message leaves the outbox only after the other queue has stored it. Nothing
+ * survives a crash: the outbox shows what is left to do.
  *
  * <p>Thread-safe: one round runs at a time, with one batch in flight.
  */
@@ -103,7 +103,7 @@ public final class OutboxForwarder {
                 : Optional.empty();
         due.ifPresentOrElse(this::forward, this::end);
       } catch (RuntimeException e) {
-        LOG.warn("group={} cannot read the due messages of a moved queue", context.group(), e);
+        LOG.warn("group={} cannot read the due messages of its outbox", context.group(), e);
         hasWork = true;
         end();
       }
@@ -119,7 +119,13 @@ public final class OutboxForwarder {
               .topic(due.topicId())
               .flatMap(topic -> context.groups().topic(topic.name()));
       OptionalInt head =
-          layout.map(found -> found.openAfter(due.queue())).orElse(OptionalInt.empty());
+          layout
+              .map(
+                  found ->
+                      found.takes(due.queue())
+                          ? OptionalInt.of(due.queue())
+                          : found.openAfter(due.queue()))
+              .orElse(OptionalInt.empty());
       Optional<String> home =
           layout
               .flatMap(found -> found.groupOf(head.orElse(-1)))

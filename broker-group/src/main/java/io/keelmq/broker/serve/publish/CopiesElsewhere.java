@@ -31,7 +31,10 @@ record CopiesElsewhere(ServerContext here, Topic topic, int queue) {
 
   /** Whether {@link #find} may have to ask. */
   boolean arePossible(SendRun run) {
-    return topic.spread().isPresent() && spread().groups().size() > 1 && !headsToAsk(run).isEmpty();
+    return topic.spread().isPresent()
+        && spread().groups().size() > 1
+        && !run.hasTimerKey()
+        && !headsToAsk(run).isEmpty();
   }
 
   /** The receipt of the other group; empty if this group may store the send. */

@@ -32,7 +32,7 @@ record LocateCall(ServerContext group, LocateSend request)
   private LeaderCall.Answer<SendResponse> answer(Reply reply) {
     return new LeaderCall.Answer.Final<>(
         reply instanceof Reply.Stored stored
-            ? new Receipts(group, request.getTopic(), stored).of(0)
+            ? new Receipts(group, request.getTopic(), stored, /* hasTimerKeys= */ false).of(0)
             : SendResponse.getDefaultInstance());
   }
 }

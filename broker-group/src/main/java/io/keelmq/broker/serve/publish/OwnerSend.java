@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
 /**
  * Sends one message, or one batch, to the broker group that has its queue, for a client that names
  * no group. If another group has the queue meanwhile, the message follows it for a while. Repeats
- * are safe, because each group recognizes them.
+ * are safe, because each group recognizes them. A message with a timer key goes to the first group.
  *
  * <p>Thread-safe: one attempt runs at a time.
  */
@@ -61,7 +61,7 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
    * @param here the broker group that the client has called
    */
   public static void start(ServerContext here, SendRun run, StreamObserver<SendResponse> caller) {
-    if (LeaderForwarder.namesGroup()) {
+    if (LeaderForwarder.namesGroup() && (here.isFirst() || !run.hasTimerKey())) {
       // The client, or the replica that forwarded the call, has found the group.
       send(here, run, caller);
     } else {
@@ -109,8 +109,12 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
 
   private static void send(
       ServerContext owner, WaitBudget budget, SendRun run, StreamObserver<SendResponse> caller) {
+    Optional<RpcError> refusal =
+        run.anyHasTimerProperties() ? Placings.checkTimerLevel(owner) : Optional.empty();
     var atLeader = new SendCall(owner, run);
-    if (!run.later().isEmpty()) {
+    if (refusal.isPresent()) {
+      caller.onError(owner.refuse(refusal.get()));
+    } else if (!run.later().isEmpty()) {
       call(owner, budget, BatchSendsGrpc.getSendRunsMethod(), run.toRuns(), atLeader, caller);
     } else if (run.rest().isEmpty() && run.compressed().isEmpty() && !run.namesProducerGroup()) {
       call(owner, budget, StreamsGrpc.getSendMethod(), run.request(), atLeader, caller);
@@ -169,8 +173,8 @@ public final class OwnerSend implements StreamObserver<SendResponse> {
 
   private void attemptWith(Optional<TopicLayout> layout) {
     ownerFollows = false;
-    if (layout.isEmpty()) {
-      // The first group has the catalogue, so it knows whether the topic exists.
+    if (layout.isEmpty() || run.hasTimerKey()) {
+      // The first group has the timer keys. It has the catalogue, so it knows every topic.
       SendRun whole = position < 0 ? run : run.to(position);
       here.groups()
           .context(here.groups().first())

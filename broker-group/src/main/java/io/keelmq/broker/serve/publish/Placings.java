@@ -1,11 +1,18 @@
 package io.keelmq.broker.serve.publish;
 
 import io.keelmq.broker.serve.rpc.CheckOptions;
+import io.keelmq.broker.serve.rpc.RecordTimers;
+import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.CheckSchedule;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Placing;
+import io.keelmq.broker.state.model.TimerOptions;
+import io.keelmq.common.TimerProperties;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.Run;
 import io.keelmq.v1.SendRequest;
+import java.util.Optional;
 
 /** Completes what a send says about its delivery with the leader's settings. Stateless. */
 final class Placings {
@@ -18,7 +25,8 @@ final class Placings {
         send.getDeliverAtMillis(),
         send.getHalf(),
         send.getFirstCheckMillis(),
-        send.getAnyTopicType());
+        send.getAnyTopicType(),
+        TimerProperties.of(send.getMessage().getPropertiesMap()));
   }
 
   static Placing of(ServerContext leader, Run run) {
@@ -27,7 +35,8 @@ final class Placings {
         run.getDeliverAtMillis(),
         run.getHalf(),
         run.getFirstCheckMillis(),
-        run.getAnyTopicType());
+        run.getAnyTopicType(),
+        RecordTimers.of(run));
   }
 
   private static Placing of(
@@ -35,8 +44,9 @@ final class Placings {
       long deliverAtMillis,
       boolean half,
       long firstCheckMillis,
-      boolean anyTopicType) {
-    if (deliverAtMillis == 0 && !half) {
+      boolean anyTopicType,
+      TimerProperties timer) {
+    if (deliverAtMillis == 0 && !half && timer.isNone()) {
       return Placing.AT_ONCE;
     }
     CheckOptions checks = leader.port().checks();
@@ -45,6 +55,24 @@ final class Placings {
         half,
         half && firstCheckMillis == 0 ? checks.first().toMillis() : firstCheckMillis,
         half ? checks.schedule() : CheckSchedule.DEFAULT,
-        anyTopicType);
+        anyTopicType,
+        new TimerOptions(timer.key(), timer.cancels(), timer.delayMillis()));
+  }
+
+  /**
+   * The refusal of timer properties below their feature level. A follower must not leave it to the
+   * leader, which may have a version that ignores them.
+   */
+  static Optional<RpcError> checkTimerLevel(ServerContext group) {
+    return !group.groups().hosts(group) || group.replica().state().allows(Feature.TIMER_OPTIONS)
+        ? Optional.empty()
+        : RpcError.failedCheck(
+            Code.PRECONDITION_FAILED,
+            "the properties %s and %s need feature level %d: `keelmq cluster status` shows why broker group %s is below it"
+                .formatted(
+                    TimerProperties.KEY,
+                    TimerProperties.DELAY,
+                    Feature.TIMER_OPTIONS.level(),
+                    group.group()));
   }
 }

@@ -10,8 +10,12 @@ import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.SendResponse;
 import java.util.Optional;
 
-/** Translates the state machine's reply to a send. Immutable. */
-record Receipts(ServerContext context, String topic, Reply.Stored stored) {
+/**
+ * Translates the state machine's reply to a send. Immutable.
+ *
+ * @param hasTimerKeys whether this broker group has the messages whatever their queues
+ */
+record Receipts(ServerContext context, String topic, Reply.Stored stored, boolean hasTimerKeys) {
 
   /**
    * The response for one run of the command. It has {@code duplicate} only if all runs were known.
@@ -20,7 +24,7 @@ record Receipts(ServerContext context, String topic, Reply.Stored stored) {
     int queue = stored.queues().get(run);
     long offset = stored.firstOffsets().get(run);
     Optional<HeldId> held = stored.held().isEmpty() ? Optional.empty() : stored.held().get(run);
-    boolean mayBeKnown = stored.duplicate() || stored.queues().size() > 1;
+    boolean mayBeKnown = !hasTimerKeys && (stored.duplicate() || stored.queues().size() > 1);
     return SendResponse.newBuilder()
         .setQueue(queue)
         .setOffset(offset)
@@ -40,7 +44,7 @@ record Receipts(ServerContext context, String topic, Reply.Stored stored) {
     StateView state = context.replica().state();
     return state
         .topic(topic)
-        .filter(found -> found.has(queue))
+        .filter(found -> hasTimerKeys || found.has(queue))
         .flatMap(
             found ->
                 held.isPresent()
@@ -60,7 +64,7 @@ record Receipts(ServerContext context, String topic, Reply.Stored stored) {
     StateView state = context.replica().state();
     return state
         .topic(topic)
-        .filter(found -> found.has(queue) && state.isCommitted(found.id(), half))
+        .filter(found -> (hasTimerKeys || found.has(queue)) && state.isCommitted(found.id(), half))
         .isPresent();
   }
 

@@ -249,7 +249,7 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
     if (!stored.duplicate()) {
       runs.forEach(run -> context.stats().sends.add(run.getCount()));
     }
-    var receipts = new Receipts(context, request.getTopic(), stored);
+    var receipts = new Receipts(context, request.getTopic(), stored, sends.get(0).hasTimerKey());
     var responses = new ArrayList<SendResponse>(copies.size());
     int run = 0;
     for (Optional<SendResponse> copy : copies) {

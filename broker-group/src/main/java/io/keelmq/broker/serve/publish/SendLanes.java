@@ -36,6 +36,9 @@ public final class SendLanes {
 
   static final int MAX_MESSAGES = 512;
 
+  /** In place of a position. The sends with timer keys keep their order over all queues. */
+  public static final int TIMER_KEYS = -2;
+
   /** With whom a send may share its call. A refusal moves it to the next constant. */
   private enum Company {
     ALL_LANES,
@@ -93,7 +96,13 @@ public final class SendLanes {
    * @return completes on the loop
    */
   public CompletableFuture<SendResponse> store(SendRun run, TopicLayout layout, int position) {
-    return store(new Key("", layout.topic(), position), run, layout, Optional.empty());
+    return run.hasTimerKey()
+        ? store(
+            new Key("", layout.topic(), TIMER_KEYS),
+            run.to(layout.queueAt(position)),
+            layout,
+            Optional.empty())
+        : store(new Key("", layout.topic(), position), run, layout, Optional.empty());
   }
 
   /**
@@ -117,6 +126,7 @@ public final class SendLanes {
       Optional<Consumer<StreamObserver<SendResponse>>> ownCall) {
     boolean fitsBatch =
         run.compressed().isEmpty()
+            && !run.hasTimerKey()
             && run.bytes() <= MAX_BYTES
             && run.count() <= MAX_MESSAGES
             && (!run.hasClientId() || producers.takesId(run, layout, key.position()));

@@ -8,6 +8,7 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.state.codec.CompressedBodies;
 import io.keelmq.broker.state.codec.CompressedRecords;
 import io.keelmq.broker.state.model.Names;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.v1.CompressedBody;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendBatchRequest;
@@ -160,9 +161,23 @@ public record SendRun(
     return request.getClientId().startsWith(CONTENT_ID);
   }
 
-  /** Whether it is delayed or half. */
+  /** Whether it is delayed or half, or has timer properties. It is then a run by itself. */
   boolean isPending() {
-    return request.getDeliverAtMillis() != 0 || request.getHalf();
+    return request.getDeliverAtMillis() != 0 || request.getHalf() || hasTimerProperties();
+  }
+
+  boolean anyHasTimerProperties() {
+    return hasTimerProperties()
+        || (!later.isEmpty() && later.stream().anyMatch(SendRun::hasTimerProperties));
+  }
+
+  private boolean hasTimerProperties() {
+    return hasTimerKey() || request.getMessage().containsProperties(TimerProperties.DELAY);
+  }
+
+  /** Whether it belongs to the first broker group, whichever queue it has. */
+  public boolean hasTimerKey() {
+    return TimerProperties.hasKey(request.getMessage());
   }
 
   Optional<RpcError> check() {

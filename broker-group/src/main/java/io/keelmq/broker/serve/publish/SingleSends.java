@@ -49,6 +49,7 @@ public final class SingleSends {
   public void start(ServerContext here, SendRun run, StreamObserver<SendResponse> caller) {
     Optional<TopicLayout> layout = here.groups().topic(run.request().getTopic());
     if (layout.isEmpty()
+        || run.hasTimerKey()
         || LeaderForwarder.namesGroup()
         || waitingBytes.get() > MAX_WAITING_BYTES) {
       OwnerSend.start(here, run, caller);

@@ -16,6 +16,7 @@ import io.keelmq.broker.serve.rpc.RocketmqOptions;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.Observers;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.v2.Code;
@@ -120,7 +121,9 @@ public final class SendHandler {
       MessageType type = MessageChecks.type(message.getSystemProperties());
       TopicType ofTopic = ReplyMapper.type(layout.type());
       List<MessageType> expected = MessageChecks.types(ofTopic);
-      if (!expected.contains(type)) {
+      // A cancel is not delivered, so it needs no delivery time.
+      if (!expected.contains(type)
+          && !TimerProperties.of(message.getUserPropertiesMap()).cancels()) {
         boolean mixedHelps =
             ofTopic.canBecome(TopicType.MIXED)
                 && MessageChecks.types(TopicType.MIXED).contains(type);

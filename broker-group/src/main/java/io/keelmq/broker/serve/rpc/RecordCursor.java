@@ -130,6 +130,24 @@ public final class RecordCursor {
     return new String(copy, StandardCharsets.UTF_8);
   }
 
+  /** Whether the last value begins with these bytes. */
+  boolean startsWith(byte[] prefix) {
+    if (length() < prefix.length) {
+      return false;
+    }
+    for (int i = 0; i < prefix.length; i++) {
+      if ((array != null ? array[from + i] : buffer.get(from + i)) != prefix[i]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** A new cursor over the fields of the last value. */
+  RecordCursor inside() {
+    return new RecordCursor(array).over(buffer, from, at);
+  }
+
   private void pass(long length) {
     if (length < 0 || length > end - at) {
       throw truncated();

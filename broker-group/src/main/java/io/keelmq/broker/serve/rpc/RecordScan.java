@@ -12,6 +12,7 @@ import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.keelmq.common.Sizes;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.v1.Code;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -44,10 +45,11 @@ public final class RecordScan {
   private final RecordCursor pair;
   private int messages;
 
-  // These three belong to the current message.
+  // These four belong to the current message.
   private int propertiesBytes;
   private int messageIdBytes;
   private int metadataBytes;
+  private boolean mayHaveTimer;
 
   private RecordScan(byte[] bytes, int from, int end) {
     this.bytes = bytes;
@@ -73,11 +75,15 @@ public final class RecordScan {
     }
   }
 
-  /** Validates one serialized message, which must have an id. */
-  static Optional<RpcError> checkMessage(byte[] message) {
+  /**
+   * Validates one serialized message, which must have an id.
+   *
+   * @param isAlone false if it is part of a batch
+   */
+  static Optional<RpcError> checkMessage(byte[] message, boolean isAlone) {
     var scan = new RecordScan(message, 0, message.length);
     try {
-      scan.message(0, message.length);
+      scan.message(0, message.length, isAlone);
       if (scan.messageIdBytes == 0) {
         throw new Wrong(Code.ILLEGAL_MESSAGE_ID, "expected a message_id, found none");
       }
@@ -101,7 +107,7 @@ public final class RecordScan {
                 .formatted(count, end - records.to()));
       }
       records.nextRecord();
-      message(records.from(), records.to());
+      message(records.from(), records.to(), count == 1);
       messages++;
     }
     if (messages != count) {
@@ -109,7 +115,8 @@ public final class RecordScan {
     }
   }
 
-  private void message(int from, int to) {
+  private void message(int from, int to, boolean isAlone) {
+    mayHaveTimer = false;
     propertiesBytes = 0;
     messageIdBytes = 0;
     metadataBytes = 0;
@@ -133,6 +140,20 @@ public final class RecordScan {
           Code.MESSAGE_PROPERTIES_TOO_LARGE,
           "tag, keys and properties take %s bytes, at most %s are allowed"
               .formatted(propertiesBytes, MAX_PROPERTIES_BYTES));
+    }
+    if (mayHaveTimer && !timer(from, to).isNone() && !isAlone) {
+      throw new Wrong(
+          Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
+          "a message with the property %s or %s cannot share a batch or run: send it by itself"
+              .formatted(TimerProperties.KEY, TimerProperties.DELAY));
+    }
+  }
+
+  private TimerProperties timer(int from, int to) {
+    try {
+      return RecordTimers.of(fields.over(from, to));
+    } catch (TimerProperties.Invalid invalid) {
+      throw new Wrong(invalid.code(), invalid.getMessage());
     }
   }
 
@@ -207,6 +228,7 @@ public final class RecordScan {
       }
       if (tag == RecordCursor.PROPERTY_NAME) {
         named = pair.length() > 0;
+        mayHaveTimer |= RecordTimers.mayBeName(pair);
         without(AFTER_NAME, pair, Code.ILLEGAL_MESSAGE_PROPERTY_KEY, "name of a property");
       }
     }

@@ -18,6 +18,7 @@ import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupKind;
 import io.keelmq.v1.EndTransactionResponse;
+import io.keelmq.v1.HeldMessage;
 import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.MissedMessages;
 import io.keelmq.v1.Topic;
@@ -117,6 +118,24 @@ public final class ReplyMapper {
     return reply instanceof Reply.Done
         ? Optional.of(EndTransactionResponse.getDefaultInstance())
         : Optional.empty();
+  }
+
+  /**
+   * @param name the id of the message for clients
+   */
+  public static HeldMessage.Builder held(StateRecords.HeldRun held, String name) {
+    return HeldMessage.newBuilder()
+        .setHeldId(name)
+        .setQueue(held.queue())
+        .setCount(held.run().count())
+        .setHalf(held.half())
+        .setDueMillis(held.dueMillis())
+        .setChecks(held.checks())
+        .setHeardChecks(held.heard())
+        .setStoredMillis(held.run().timeMillis())
+        .setTimerKey(held.timer().key())
+        .setCancelsTimer(held.timer().cancels())
+        .setDelayMillis(held.timer().delayMillis());
   }
 
   public static Topic topic(io.keelmq.broker.state.model.Topic topic) {

@@ -137,14 +137,14 @@ public final class RequestChecks {
           Code.QUEUE_NOT_FOUND, "queue " + request.getQueue() + ": queues start at 0");
     }
     return placing(request.getDeliverAtMillis(), request.getHalf(), request.getFirstCheckMillis())
-        .or(() -> RecordScan.checkMessage(message));
+        .or(() -> RecordScan.checkMessage(message, /* isAlone= */ true));
   }
 
   /** Checks the serialized messages of one send. */
   public static Optional<RpcError> messages(List<byte[]> messages) {
     long bytes = 0;
     for (byte[] message : messages) {
-      Optional<RpcError> refusal = RecordScan.checkMessage(message);
+      Optional<RpcError> refusal = RecordScan.checkMessage(message, messages.size() == 1);
       if (refusal.isPresent()) {
         return refusal;
       }

@@ -85,9 +85,10 @@ public record ServerContext(
 
   /**
    * @param holder the broker group that has the message
+   * @return empty for {@link HeldId#NONE}
    */
   public String heldName(HeldId id, String holder) {
-    return new HeldName(id, nameForIds(holder)).toString();
+    return id.equals(HeldId.NONE) ? "" : new HeldName(id, nameForIds(holder)).toString();
   }
 
   /** The name of this group in ids and handles that clients get; empty for the first group. */

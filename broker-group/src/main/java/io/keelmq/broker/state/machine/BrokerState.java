@@ -372,7 +372,7 @@ public final class BrokerState {
       case PAUSE_CONSUMER_GROUP -> groups.pause(entry, command.getPauseConsumerGroup());
       case FINISH_DEAD_LETTERS -> finishedLetters.apply(entry, command.getFinishDeadLetters());
       case SETTLE_LEASES -> settlements.apply(entry, command.getSettleLeases());
-      case RECALL_MESSAGE -> held.recall(command.getRecallMessage());
+      case RECALL_MESSAGE -> held.recall(entry, command.getRecallMessage());
       case END_TRANSACTION -> held.end(entry, command.getEndTransaction());
       case HEARD_CHECKS -> held.heard(entry, command.getHeardChecks());
       case HELD_FORWARDED -> held.forwarded(command.getHeldForwarded());

@@ -37,6 +37,7 @@ record ClockTimes(Timeline timeline) {
         held.half(),
         dueMillis + timeline.offsetMillis(),
         held.checks(),
-        held.heard());
+        held.heard(),
+        held.timer());
   }
 }

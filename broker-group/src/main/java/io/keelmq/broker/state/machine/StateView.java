@@ -79,6 +79,7 @@ import io.keelmq.broker.state.topics.QueueStarts;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
+import io.keelmq.broker.state.topics.TimerKeys;
 import io.keelmq.broker.state.topics.Topics;
 import io.keelmq.v1.log.AdvanceTime;
 import io.keelmq.v1.log.AssignPops;
@@ -814,6 +815,11 @@ public final class StateView {
 
   public Optional<HeldRun> held(long topicId, HeldId id) {
     return HeldMessages.run(tables, topicId, id).map(clockTimes()::of);
+  }
+
+  /** The delayed message that has a timer key. */
+  public Optional<HeldRun> timer(long topicId, String key) {
+    return TimerKeys.find(tables, topicId, key).flatMap(id -> held(topicId, id));
   }
 
   /** See {@link HeldMessages#isCommitted}. */

@@ -129,6 +129,11 @@ public final class CommandLevels {
     if (send.getIdsCount() > 0) {
       return Feature.BROKER_PRODUCERS.level();
     }
+    for (int i = 0; i < send.getRunsCount(); i++) {
+      if (!TimerOptions.of(send.getRuns(i)).isNone()) {
+        return Feature.TIMER_OPTIONS.level();
+      }
+    }
     boolean hasBatchId = false;
     for (int i = 0; i < send.getRunsCount(); i++) {
       RunHeader run = send.getRuns(i);

@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.model;
 
 import io.keelmq.v1.log.AdvanceTime;
+import java.util.Optional;
 
 /** A notification that follows from a command, sent after its rows are written. Immutable. */
 public sealed interface Effect {
@@ -27,7 +28,32 @@ public sealed interface Effect {
    */
   record CheckTransaction(long topicId, HeldId held, int check) implements Effect {}
 
-  /** A sealed queue has a due message, which the leader has to forward. */
+  /** Why a pending message is never delivered. */
+  enum Ending {
+    REPLACED,
+    CANCELLED,
+    RECALLED,
+    ROLLED_BACK,
+    /** It was rolled back because no transaction check was answered. */
+    UNANSWERED,
+    /** It is itself a cancel, and no timer had its key. */
+    NOTHING_CANCELLED
+  }
+
+  /**
+   * A pending message has ended without an offset. For operators only: nothing depends on it.
+   *
+   * @param by the message that has replaced or cancelled it
+   */
+  record HeldEnded(
+      LogEntryInfo entry,
+      Ending ending,
+      long topicId,
+      StateRecords.HeldRun held,
+      Optional<StateRecords.StoredRun> by)
+      implements Effect {}
+
+  /** The outbox has a due message, which the leader has to forward. */
   record OutboxGrew() implements Effect {}
 
   /** A name of a lite topic has new messages. */

@@ -178,7 +178,9 @@ public enum Feature {
   NAMESPACE_BINDINGS(7),
 
   /** A grant can lease the next messages of a queue without naming them, in their own entry. */
-  EARLY_GRANTS(7);
+  EARLY_GRANTS(7),
+  /** A message replaces or cancels the timer of a key, and a half message can have a delay. */
+  TIMER_OPTIONS(7);
 
   private final int level;
 

@@ -10,6 +10,8 @@ import java.util.Optional;
  * @param position in bytes from the start of the entry
  */
 public record HeldId(long logIndex, int position) {
+  /** Stands for the message that a cancel has not found. No entry has this index. */
+  public static final HeldId NONE = new HeldId(0, 0);
 
   public static HeldId of(LogHeldId id) {
     return new HeldId(id.getLogIndex(), id.getPosition());

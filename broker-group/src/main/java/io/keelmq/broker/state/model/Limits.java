@@ -95,6 +95,9 @@ public final class Limits {
   /** Forty days: the longest delay of a message. */
   public static final long MAX_DELAY_MILLIS = 40L * 24 * 3_600_000;
 
+  /** In characters. */
+  public static final int MAX_TIMER_KEY = 255;
+
   public static final long FIRST_CHECK_MILLIS = 6_000L;
   public static final long CHECK_INTERVAL_MILLIS = 30_000L;
 

@@ -8,13 +8,14 @@ public record Placing(
     boolean half,
     long firstCheckMillis,
     CheckSchedule schedule,
-    boolean anyTopicType) {
+    boolean anyTopicType,
+    TimerOptions timer) {
 
   public static final Placing AT_ONCE = new Placing(0, false, 0);
 
   /** One that every feature level has. */
   public Placing(long deliverAtMillis, boolean half, long firstCheckMillis) {
-    this(deliverAtMillis, half, firstCheckMillis, CheckSchedule.DEFAULT, false);
+    this(deliverAtMillis, half, firstCheckMillis, CheckSchedule.DEFAULT, false, TimerOptions.NONE);
   }
 
   public static Placing at(long deliverAtMillis) {
@@ -27,7 +28,9 @@ public record Placing(
 
   /** Allocates nothing for a run that gets its offsets when it is stored. */
   public static Placing of(RunHeader run) {
+    TimerOptions timer = TimerOptions.of(run);
     if (run.getDeliverAtMillis() == 0
+        && timer.isNone()
         && !run.getHalf()
         && run.getFirstCheckMillis() == 0
         && !run.hasMaxChecks()
@@ -41,7 +44,12 @@ public record Placing(
         run.hasMaxChecks()
             ? new CheckSchedule(run.getCheckIntervalMillis(), run.getMaxChecks())
             : CheckSchedule.DEFAULT,
-        run.getAnyTopicType());
+        run.getAnyTopicType(),
+        timer);
+  }
+
+  public Placing with(TimerOptions other) {
+    return new Placing(deliverAtMillis, half, firstCheckMillis, schedule, anyTopicType, other);
   }
 
   /** Begins the header of a run with this placing. */
@@ -51,7 +59,10 @@ public record Placing(
             .setDeliverAtMillis(deliverAtMillis)
             .setHalf(half)
             .setFirstCheckMillis(firstCheckMillis)
-            .setAnyTopicType(anyTopicType);
+            .setAnyTopicType(anyTopicType)
+            .setTimerKey(timer.key())
+            .setCancelsTimer(timer.cancels())
+            .setDelayMillis(timer.delayMillis());
     return schedule.isDefault()
         ? run
         : run.setCheckIntervalMillis(schedule.intervalMillis()).setMaxChecks(schedule.maxChecks());

@@ -341,7 +341,14 @@ public final class StateRecords {
    * @param checks transaction checks so far, {@code heard} of which count
    */
   public record HeldRun(
-      HeldId id, int queue, StoredRun run, boolean half, long dueMillis, int checks, int heard) {}
+      HeldId id,
+      int queue,
+      StoredRun run,
+      boolean half,
+      long dueMillis,
+      int checks,
+      int heard,
+      TimerOptions timer) {}
 
   /**
    * @param waiting delayed and half runs of all topics together

@@ -19,6 +19,7 @@ import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.Failure;
 import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.TimerOptions;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.table.RowReader;
@@ -104,7 +105,8 @@ public final class Rows {
       Optional<BodyAddress> moved,
       int skip,
       Optional<Source> source,
-      OptionalInt checksum) {
+      OptionalInt checksum,
+      TimerOptions timer) {
 
     public BodyAddress address(HeldId name) {
       return moved.orElseGet(() -> new BodyAddress(name.logIndex(), name.position()));
@@ -123,7 +125,8 @@ public final class Rows {
           moved,
           skip,
           source,
-          checksum);
+          checksum,
+          timer);
     }
 
     /** A delayed run whose timer counts as set at {@code setMillis}. */
@@ -140,7 +143,8 @@ public final class Rows {
           moved,
           skip,
           source,
-          checksum);
+          checksum,
+          timer);
     }
 
     /** A half run after its commit, as long as it has no offset. */
@@ -158,7 +162,8 @@ public final class Rows {
           moved,
           skip,
           source,
-          checksum);
+          checksum,
+          timer);
     }
 
     public HeldRow movedTo(BodyAddress address) {
@@ -174,7 +179,8 @@ public final class Rows {
           Optional.of(address),
           skip,
           source,
-          checksum);
+          checksum,
+          timer);
     }
   }
 
@@ -182,8 +188,8 @@ public final class Rows {
   public record DecisionRow(int queue, long offset) {
     public static final long ROLLED_BACK = -1;
 
-    /** It was committed in a sealed queue, and gets its offset in another one. */
-    public static final long FORWARDED = -2;
+    /** It was committed, and got no offset then: it has timer options, or its queue is sealed. */
+    public static final long NO_OFFSET = -2;
   }
 
   private Rows() {}
@@ -573,10 +579,18 @@ public final class Rows {
   private static final int HALF_WITH_CHECKS = 2;
   private static final int HALF_WITH_SCHEDULE = 3;
 
+  /** Comes before the kind if timer options follow, and the kind after them. Feature level 7. */
+  private static final int WITH_TIMER = 4;
+
   public static byte[] held(HeldRow held) {
     var out = new RowWriter(48).int32(held.queue());
     count(out, held.count(), held.checksum(), held.bytes() - held.storedBytes());
     out.int32(held.storedBytes()).int64(held.storedMillis()).int64(held.dueMillis());
+    TimerOptions timer = held.timer();
+    if (!timer.isNone()) {
+      out.int8(WITH_TIMER).text(timer.key()).int8(timer.cancels() ? 1 : 0);
+      out.varint(timer.delayMillis());
+    }
     Checks checks = held.checks();
     if (!checks.schedule().isDefault()) {
       out.int8(HALF_WITH_SCHEDULE)
@@ -604,6 +618,11 @@ public final class Rows {
     long storedMillis = in.int64();
     long dueMillis = in.int64();
     int kind = in.int8();
+    TimerOptions timer = TimerOptions.NONE;
+    if (kind == WITH_TIMER) {
+      timer = new TimerOptions(in.text(), in.int8() == 1, in.varint());
+      kind = in.int8();
+    }
     int last = in.int8();
     Checks checks =
         switch (kind) {
@@ -627,7 +646,8 @@ public final class Rows {
         moved,
         skip,
         source(in),
-        checksum);
+        checksum,
+        timer);
   }
 
   public static byte[] decision(DecisionRow decision) {

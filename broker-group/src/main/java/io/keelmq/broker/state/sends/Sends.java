@@ -163,7 +163,7 @@ public record Sends(
       int firstOrdinal) {
     var waiting = new ArrayList<String>();
     for (var run : send.runs()) {
-      if (held.waits(entry, run.placing())) {
+      if (held.adds(entry, topics.get(run.topic()), run.placing())) {
         waiting.add(run.topic());
       }
     }
@@ -274,7 +274,7 @@ public record Sends(
     var waiting = new ArrayList<String>();
     for (int i = 0; i < send.runs().size(); i++) {
       var run = send.runs().get(i);
-      if (held.waits(entry, run.placing())
+      if (held.adds(entry, topics.get(run.topic()), run.placing())
           && firstCopy(entry, topics.get(run.topic()), send.clientOf(i), run).isEmpty()) {
         waiting.add(run.topic());
       }
@@ -314,7 +314,7 @@ public record Sends(
             "a run of %s messages in %s bytes: expected at least one message, and a byte for each"
                 .formatted(run.count(), run.bytes()));
       }
-      Optional<Outcome> misplaced = HeldMessages.check(tables, entry, topic, run.placing());
+      Optional<Outcome> misplaced = HeldMessages.check(tables, entry, topic, run);
       if (misplaced.isPresent()) {
         return misplaced;
       }
@@ -340,7 +340,10 @@ public record Sends(
         : Limits.MAX_MESSAGES;
   }
 
-  /** Rejects new messages for queues that take none. Repeats keep the queue of the first copy. */
+  /**
+   * Rejects new messages for queues that take none. Repeats keep the queue of the first copy, and a
+   * message with a timer key goes to its queue when it is due.
+   */
   private Optional<Outcome> checkPlaces(LogEntryInfo entry, Send send, Map<String, Topic> topics) {
     for (int i = 0; i < send.runs().size(); i++) {
       var run = send.runs().get(i);
@@ -354,7 +357,7 @@ public record Sends(
           send.command().hasClientId()
               && !topic.takes(run.queue())
               && firstCopy(entry, topic, send.clientOf(i), run).isPresent();
-      if (!topic.takes(run.queue()) && !isRepeat) {
+      if (!topic.takes(run.queue()) && !isRepeat && !run.placing().timer().hasKey()) {
         return failedCheck(
             Rejection.QUEUE_MOVED,
             (topic.has(run.queue())

@@ -53,7 +53,7 @@ import java.util.Arrays;
  *            R topic name                     settings of a dead letter topic in all broker groups
  *            Y topic id                       the consumer group whose retries the topic has
  *            L topic id, group id, queue      lock: owner, deadline. Topic 0 is the retry topic
- *            F topic id, queue, time, held id a due message of a sealed queue, to be forwarded
+ *            F topic id, queue, time, held id a due message that is to be forwarded
  * RUNS       topic id, queue, first offset    position of the run in the log, or a gap
  * DEDUP      p producer id                    epoch, last sequence, when last used
  *            q producer id, slot              receipt of one batch
@@ -66,6 +66,7 @@ import java.util.Arrays;
  *            r time, origin id, sequence      replies by age
  *            d topic id, index, position      outcome of a half message
  *            e time, topic, index, position   outcomes by age
+ *            k topic id, timer key            held id of the delayed message that has the key
  * DEADLINES  time, kind, subject              deadline, without a value
  *            0x80 topic id                    timers of a topic: number, time of its turn, first key
  *            0x81 topic id, time, held id     one of them, without a value
@@ -370,6 +371,10 @@ public final class Keys {
         .int64(held.logIndex())
         .int32(held.position())
         .done();
+  }
+
+  public static byte[] timerKey(long topicId, String key) {
+    return new RowWriter(11 + key.length()).int8('k').int64(topicId).text(key).done();
   }
 
   public static byte[] held(long topicId, HeldId held) {

@@ -8,7 +8,7 @@ public enum Table {
   CATALOG(2, "catalog"),
   /** The positions of each queue's messages in the log. */
   RUNS(3, "runs"),
-  /** Producers, message ids and replies, by which repeats are recognized. */
+  /** Producers, message ids and replies, by which repeats are recognized, and timer keys. */
   DEDUP(4, "dedup"),
   /** Deadlines, by log time. */
   DEADLINES(5, "deadlines"),

@@ -7,6 +7,7 @@ import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.Checks;
 import io.keelmq.broker.state.model.Effect;
+import io.keelmq.broker.state.model.Effect.Ending;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.HeldId;
@@ -19,6 +20,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.TimerOptions;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.rows.Capacities;
@@ -52,8 +54,9 @@ import java.util.TreeSet;
  * Pending messages, which have no offset yet: delayed messages until log time reaches their
  * delivery time, and half messages until their transaction is committed or rolled back. Their
  * bodies stay in the log where they were stored, or where they were relocated to. When a message
- * gets its offset, a run row with that address is written; nothing is copied. The messages of a
- * sealed queue go through the {@link Outbox} instead.
+ * gets its offset, a run row with that address is written; nothing is copied. Messages whose queue
+ * cannot take them here go through the {@link Outbox} instead. A message with one of the {@link
+ * TimerKeys} ends the timer that has this key.
  *
  * <p>Owned by the apply thread. Every row has one timer: the delivery of a delayed run, or the next
  * transaction check of a half run. The outcome of a half message is kept for a while, to
@@ -78,7 +81,17 @@ public final class HeldMessages {
 
   /** Whether a run is pending after it is stored, instead of getting its offsets at once. */
   public boolean waits(LogEntryInfo entry, Placing placing) {
-    return placing.half() || dueMillis(tables, placing) > entry.timeMillis();
+    return placing.half()
+        || placing.timer().hasKey()
+        || dueMillis(tables, placing) > entry.timeMillis();
+  }
+
+  /** Whether there are more pending runs after this one. A replacement or cancel fits any limit. */
+  public boolean adds(LogEntryInfo entry, Topic topic, Placing placing) {
+    TimerOptions timer = placing.timer();
+    return (timer.hasKey() && !placing.half())
+        ? !timer.cancels() && TimerKeys.find(tables, topic.id(), timer.key()).isEmpty()
+        : waits(entry, placing);
   }
 
   /** The log time of a delayed run's delivery, which the producer gave as a time of day; else 0. */
@@ -90,7 +103,9 @@ public final class HeldMessages {
 
   /** Why a topic does not accept a run with this placing; empty if it does. */
   public static Optional<Outcome> check(
-      TableReads tables, LogEntryInfo entry, Topic topic, Placing placing) {
+      TableReads tables, LogEntryInfo entry, Topic topic, Run run) {
+    Placing placing = run.placing();
+    TimerOptions timer = placing.timer();
     if (placing.deliverAtMillis() != 0 && placing.half()) {
       return invalid("a message is delayed or half, not both: send it as one of them");
     }
@@ -109,7 +124,10 @@ public final class HeldMessages {
     if (placing.half() ? !placing.schedule().isValid() : !placing.schedule().isDefault()) {
       return invalid("the schedule of checks is out of range, or the run is not half");
     }
-    if (placing.deliverAtMillis() != 0 && !placing.anyTopicType() && !topic.type().takesDelayed()) {
+    // A cancel passes any type, because a half message can have set the timer.
+    boolean isDelayed =
+        !placing.half() && !timer.cancels() && (placing.deliverAtMillis() != 0 || timer.hasKey());
+    if (isDelayed && !placing.anyTopicType() && !topic.type().takesDelayed()) {
       return conflict(tables, topic, "delayed messages", TopicType.DELAY);
     }
     if (placing.half() && !placing.anyTopicType() && !topic.type().takesHalf()) {
@@ -122,7 +140,7 @@ public final class HeldMessages {
           Rejection.ILLEGAL_DELIVERY_TIME,
           "delivery in " + delayMillis + " ms: expected at most " + Limits.MAX_DELAY_MILLIS);
     }
-    return Optional.empty();
+    return timer.isNone() ? Optional.empty() : TimerKeys.check(tables, topic, run, timer);
   }
 
   /**
@@ -168,7 +186,7 @@ public final class HeldMessages {
    * Stores a pending run.
    *
    * @param effects the resulting effects are added to it
-   * @return the id of the run
+   * @return the id of the run; for a cancel that is not half, as {@link #start} says
    */
   public HeldId hold(LogEntryInfo entry, Topic topic, Run run, List<Effect> effects) {
     var id = new HeldId(entry.index(), run.position());
@@ -179,10 +197,8 @@ public final class HeldMessages {
                 + (placing.firstCheckMillis() == 0
                     ? Limits.FIRST_CHECK_MILLIS
                     : placing.firstCheckMillis())
-            : dueMillis(tables, placing);
-    put(
-        topic.id(),
-        id,
+            : Math.max(entry.timeMillis(), dueMillis(tables, placing));
+    var row =
         new HeldRow(
             run.queue(),
             run.count(),
@@ -195,13 +211,50 @@ public final class HeldMessages {
             Optional.empty(),
             0,
             Optional.empty(),
-            run.checksum()),
-        effects);
-    if (!placing.half()) {
+            run.checksum(),
+            placing.timer());
+    return start(entry, topic, id, row, effects);
+  }
+
+  /**
+   * Starts the timer of a run, and ends the one that has its key.
+   *
+   * @return the id of the run. For a cancel, that of the removed message, or {@link HeldId#NONE}
+   */
+  private HeldId start(
+      LogEntryInfo entry, Topic topic, HeldId id, HeldRow row, List<Effect> effects) {
+    long topicId = topic.id();
+    TimerOptions timer = row.timer();
+    if (timer.hasKey() && !row.half()) {
+      Optional<HeldId> earlier = TimerKeys.find(tables, topicId, timer.key());
+      if (earlier.isPresent()) {
+        HeldRow old = find(tables, topicId, earlier.get()).orElseThrow();
+        remove(topicId, earlier.get(), old);
+        effects.add(
+            new Effect.HeldEnded(
+                entry,
+                timer.cancels() ? Ending.CANCELLED : Ending.REPLACED,
+                topicId,
+                run(earlier.get(), old),
+                Optional.of(stored(id, row))));
+      } else if (timer.cancels()) {
+        effects.add(ended(entry, Ending.NOTHING_CANCELLED, topicId, id, row));
+      }
+      if (timer.cancels()) {
+        return earlier.orElse(HeldId.NONE);
+      }
+      TimerKeys.put(tables, topicId, timer.key(), id);
+    }
+    put(topicId, id, row, effects);
+    if (!row.half()) {
       RetryIndex.held(tables, topic, id);
     }
     counters.add(Counters.HELD, 1);
     return id;
+  }
+
+  static Effect ended(LogEntryInfo entry, Ending ending, long topicId, HeldId id, HeldRow row) {
+    return new Effect.HeldEnded(entry, ending, topicId, run(id, row), Optional.empty());
   }
 
   /**
@@ -233,14 +286,15 @@ public final class HeldMessages {
             Optional.of(message.address()),
             message.skip(),
             message.source(),
-            message.checksum()),
+            message.checksum(),
+            TimerOptions.NONE),
         effects);
     RetryIndex.held(tables, topic, id);
     counters.add(Counters.HELD, 1);
   }
 
   /** Recalls a delayed message. */
-  public Outcome recall(RecallMessage command) {
+  public Outcome recall(LogEntryInfo entry, RecallMessage command) {
     HeldId id = HeldId.of(command.getHeld());
     Optional<Topic> topic = Topics.find(tables, command.getTopic());
     if (topic.isEmpty()) {
@@ -259,7 +313,10 @@ public final class HeldMessages {
     }
     RetryIndex.released(tables, topic.get(), id, held.get());
     remove(topic.get().id(), id, held.get());
-    return Outcome.of(new Reply.Done());
+    return held.get().source().isPresent()
+        ? Outcome.of(new Reply.Done())
+        : Outcome.of(
+            new Reply.Done(), ended(entry, Ending.RECALLED, topic.get().id(), id, held.get()));
   }
 
   /** Commits or rolls back a half message. */
@@ -270,7 +327,11 @@ public final class HeldMessages {
       return Topics.notFound(command.getTopic());
     }
     Optional<HeldRow> held = undecided(topic.get(), id);
-    if (held.isEmpty()) {
+    // A committed message with timer options stays pending.
+    if (held.isEmpty()
+        || (!held.get().half()
+            && !held.get().timer().isNone()
+            && isCommitted(tables, topic.get().id(), id))) {
       return decidedBefore(topic.get(), command);
     }
     if (!held.get().half()) {
@@ -278,15 +339,19 @@ public final class HeldMessages {
           Rejection.INVALID,
           "message " + id + " is delayed, not half: it can be recalled, not decided");
     }
+    if (command.getCommit() && !held.get().timer().isNone()) {
+      return commitToTimer(entry, topic.get(), id, held.get());
+    }
     if (command.getCommit() && topic.get().isSealed(held.get().queue())) {
       return commitToOutbox(entry, topic.get().id(), id, held.get());
     }
-    var effects = new ArrayList<Effect>();
     remove(topic.get().id(), id, held.get());
     if (!command.getCommit()) {
       remember(entry, topic.get().id(), id, rolledBack(held.get()));
-      return new Outcome(new Reply.Done(), effects);
+      return Outcome.of(
+          new Reply.Done(), ended(entry, Ending.ROLLED_BACK, topic.get().id(), id, held.get()));
     }
+    var effects = new ArrayList<Effect>();
     long offset =
         queues.appendStored(
             entry, topic.get(), held.get().queue(), List.of(stored(id, held.get())), effects);
@@ -297,15 +362,25 @@ public final class HeldMessages {
 
   /** A message in the outbox may already have its offset in another broker group. */
   private Optional<HeldRow> undecided(Topic topic, HeldId id) {
-    return find(tables, topic.id(), id)
-        .filter(row -> !topic.isSealed(row.queue()) || !Outbox.has(tables, topic.id(), id, row));
+    return find(tables, topic.id(), id).filter(row -> !Outbox.has(tables, topic.id(), id, row));
+  }
+
+  private Outcome commitToTimer(LogEntryInfo entry, Topic topic, HeldId id, HeldRow half) {
+    long now = entry.timeMillis();
+    var effects = new ArrayList<Effect>();
+    remove(topic.id(), id, half);
+    HeldRow delayed = half.committedAt(now).postponed(now, now + half.timer().delayMillis());
+    start(entry, topic, id, delayed, effects);
+    var decision = new DecisionRow(half.queue(), DecisionRow.NO_OFFSET);
+    remember(entry, topic.id(), id, decision);
+    return new Outcome(committed(id, decision, false), effects);
   }
 
   private Outcome commitToOutbox(LogEntryInfo entry, long topicId, HeldId id, HeldRow half) {
     timers.remove(Deadline.ofHeld(half.dueMillis(), topicId, id));
     HeldRow due = half.committedAt(entry.timeMillis());
     tables.put(Table.HELD, Keys.held(topicId, id), Rows.held(due));
-    var decision = new DecisionRow(due.queue(), DecisionRow.FORWARDED);
+    var decision = new DecisionRow(due.queue(), DecisionRow.NO_OFFSET);
     remember(entry, topicId, id, decision);
     return new Outcome(
         committed(id, decision, false), List.of(Outbox.add(tables, topicId, id, due)));
@@ -403,8 +478,10 @@ public final class HeldMessages {
     var rows = tables.range(Table.HELD, prefix, Keys.after(prefix), limit);
     for (var row : rows) {
       // The deadline may be weeks ahead, so it is deleted too.
-      timers.remove(Deadline.ofHeld(Rows.held(row.value()).dueMillis(), topicId, idOf(row)));
-      Outbox.remove(tables, topicId, idOf(row), Rows.held(row.value()));
+      HeldRow held = Rows.held(row.value());
+      timers.remove(Deadline.ofHeld(held.dueMillis(), topicId, idOf(row)));
+      Outbox.remove(tables, topicId, idOf(row), held);
+      TimerKeys.release(tables, topicId, held);
       tables.delete(Table.HELD, row.key());
     }
     counters.add(Counters.HELD, -rows.size());
@@ -447,7 +524,8 @@ public final class HeldMessages {
         row.half(),
         row.dueMillis(),
         row.checks().asked(),
-        row.checks().heard());
+        row.checks().heard(),
+        row.timer());
   }
 
   /** The stored bytes of a run that has no offset yet. */
@@ -483,6 +561,7 @@ public final class HeldMessages {
   private void remove(long topicId, HeldId id, HeldRow held) {
     tables.delete(Table.HELD, Keys.held(topicId, id));
     timers.remove(Deadline.ofHeld(held.dueMillis(), topicId, id));
+    TimerKeys.release(tables, topicId, held);
     counters.add(Counters.HELD, -1);
   }
 
@@ -521,7 +600,7 @@ public final class HeldMessages {
   }
 
   private static Reply committed(HeldId id, DecisionRow decision, boolean duplicate) {
-    if (decision.offset() == DecisionRow.FORWARDED) {
+    if (decision.offset() == DecisionRow.NO_OFFSET) {
       return new Reply.Stored(
           List.of(decision.queue()),
           List.of(Reply.Stored.HELD),

@@ -90,22 +90,30 @@ public final class HeldStep {
               ? row.dueAt(dueMillis, row.checks())
               : row.postponed(timeline.postponedMillis(), dueMillis),
           effects);
-    } else if (!row.half() && topic.get().isSealed(row.queue())) {
-      effects.add(Outbox.add(tables, topicId, id, row));
     } else if (!row.half()) {
-      delete(topicId, id);
-      RetryIndex.released(tables, topic.get(), id, row);
-      if (!RetryIndex.isDropped(tables, topicId, id, row)) {
-        deliveries
-            .computeIfAbsent(new Place(topic.get(), row.queue()), place -> new ArrayList<>())
-            .add(HeldMessages.stored(id, row));
-      }
+      deliver(topic.get(), id, row);
     } else if (!row.checks().isOver()) {
       ask(topicId, id, row);
     } else {
       delete(topicId, id);
       unanswered++;
       held.remember(entry, topicId, id, HeldMessages.rolledBack(row));
+      effects.add(HeldMessages.ended(entry, Effect.Ending.UNANSWERED, topicId, id, row));
+    }
+  }
+
+  private void deliver(Topic topic, HeldId id, HeldRow row) {
+    TimerKeys.release(tables, topic.id(), row);
+    if (row.timer().hasKey() ? !topic.takes(row.queue()) : topic.isSealed(row.queue())) {
+      effects.add(Outbox.add(tables, topic.id(), id, row));
+      return;
+    }
+    delete(topic.id(), id);
+    RetryIndex.released(tables, topic, id, row);
+    if (!RetryIndex.isDropped(tables, topic.id(), id, row)) {
+      deliveries
+          .computeIfAbsent(new Place(topic, row.queue()), place -> new ArrayList<>())
+          .add(HeldMessages.stored(id, row));
     }
   }
 

@@ -15,9 +15,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The pending messages of sealed queues that are due or committed. Another queue continues the
- * offsets of a sealed one, so these messages must get their offsets there. They keep their pending
- * rows, without a deadline, until the leader has forwarded them. Stateless.
+ * The pending messages that are due or committed, and must get their offsets elsewhere: those of a
+ * sealed queue, which another one continues, and those with a timer key whose queue is not a head
+ * in this broker group. They keep their pending rows, without a deadline, until the leader has
+ * forwarded them. Stateless.
  */
 public final class Outbox {
 

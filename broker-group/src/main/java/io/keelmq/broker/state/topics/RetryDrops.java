@@ -184,6 +184,7 @@ public record RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) 
         .ifPresentOrElse(
             id ->
                 held.recall(
+                    entry,
                     RecallMessage.newBuilder().setTopic(part.name()).setHeld(id.toProto()).build()),
             () -> RetryMarks.close(tables, part.id(), retry.offset()));
   }

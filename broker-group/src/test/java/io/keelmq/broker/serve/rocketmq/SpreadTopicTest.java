@@ -8,6 +8,7 @@ import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.polls.ReceiptHandle;
 import io.keelmq.broker.serve.rocketmq.wire.HeldHandle;
 import io.keelmq.broker.simulation.cluster.ScriptedGroup;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.rocketmq.RouteShaper;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;
@@ -16,6 +17,7 @@ import io.keelmq.rocketmq.v2.QueryAssignmentRequest;
 import io.keelmq.rocketmq.v2.QueryRouteRequest;
 import io.keelmq.rocketmq.v2.RecallMessageRequest;
 import io.keelmq.rocketmq.v2.ReceiveMessageRequest;
+import io.keelmq.rocketmq.v2.SendMessageResponse;
 import io.keelmq.rocketmq.v2.SendResultEntry;
 import io.keelmq.rocketmq.v2.TransactionResolution;
 import io.keelmq.v1.AddBrokerGroupRequest;
@@ -227,6 +229,38 @@ class SpreadTopicTest {
     return topic.ownQueues().stream()
         .mapToLong(queue -> group.state().bounds(topic.id(), queue).endOffset())
         .sum();
+  }
+
+  @Test
+  void aTimerKeyHoldsInBothGroups() {
+    createTopic("later", TopicType.DELAY);
+    long due = cluster.group.timeMillis() + 3_600_000;
+    for (int i = 0; i < 12; i++) {
+      var timer =
+          TestSdk.message("later", "d" + i, system -> system.setDeliveryTimestamp(TestSdk.at(due)))
+              .toBuilder()
+              .putUserProperties(TimerProperties.KEY, "A-17");
+      assertEquals(Code.OK, sdk(i % 3).send(timer.build()).getStatus().getCode());
+    }
+    assertEquals(1, cluster.group.state().heldCounts().waiting());
+    assertEquals(0, second.state().heldCounts().waiting());
+
+    assertEquals(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, cancel("c1", "yes").getStatus().getCode());
+    String removed = cancel("c2", "true").getEntries(0).getRecallHandle();
+    assertTrue(HeldHandle.ofRecallHandle(removed).isPresent());
+    assertEquals(removed, cancel("c2", "true").getEntries(0).getRecallHandle());
+    assertEquals("", cancel("c3", "true").getEntries(0).getRecallHandle());
+    assertEquals(0, cluster.group.state().heldCounts().waiting());
+    assertEquals(0, stored(cluster.group, "later") + stored(second, "later"));
+  }
+
+  private SendMessageResponse cancel(String id, String value) {
+    return sdk(1)
+        .send(
+            TestSdk.message("later", id, system -> {}).toBuilder()
+                .putUserProperties(TimerProperties.KEY, "A-17")
+                .putUserProperties(TimerProperties.CANCEL, value)
+                .build());
   }
 
   /** Goal: handles of pending messages lead to their group, from any broker. */

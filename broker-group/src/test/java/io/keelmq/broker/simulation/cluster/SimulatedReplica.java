@@ -202,7 +202,7 @@ final class SimulatedReplica implements Replica {
     Outcome outcome = state.apply(info, entry.proposal().origin(), entry.content().command());
     state.finish(info);
     changes.committed();
-    stored.ifPresent(model -> model.applied(info.index(), entry.content(), outcome.reply()));
+    stored.ifPresent(model -> model.applied(info.index(), entry.content(), outcome));
 
     var callbacks = new ArrayList<Runnable>();
     if (!outcome.effects().isEmpty()) {

@@ -1,6 +1,7 @@
 package io.keelmq.broker.simulation.oracle;
 
 import com.google.protobuf.ByteString;
+import io.keelmq.broker.state.model.Effect;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.MissedMessages;
 import java.io.IOException;
@@ -122,6 +123,11 @@ public final class Model {
     judge(check -> check.stored(message, place));
     message.place = Optional.of(place);
     message.storedNumber = ++storedMessages;
+  }
+
+  /** The history says that a pending message is never delivered. */
+  public void ended(Sent message, Effect.Ending ending) {
+    message.endings.add(ending);
   }
 
   public void acknowledged(Sent message, Place place) {

@@ -1,7 +1,10 @@
 package io.keelmq.broker.simulation.oracle;
 
 import com.google.protobuf.ByteString;
+import io.keelmq.broker.state.model.Effect;
 import io.keelmq.v1.Message;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -23,6 +26,7 @@ public final class Sent {
   final Optional<Sent> previous;
 
   final long sentAt;
+  final List<Effect.Ending> endings = new ArrayList<>();
   boolean purged;
 
   /** Whether its producer does not repeat it, so that it may never be stored. */

@@ -27,6 +27,7 @@ import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.TimerOptions;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.Spreads;
@@ -431,7 +432,8 @@ class LogEntryBytesTest {
             Placing.at(1_700_000_000_000L),
             Placing.onCommit(0),
             Placing.onCommit(90_000),
-            new Placing(0, true, 1, new CheckSchedule(2_000, 300), true),
+            new Placing(0, true, 1, new CheckSchedule(2_000, 300), true, TimerOptions.NONE),
+            Placing.onCommit(0).with(new TimerOptions("key", true, 5)),
             new Placing(-1, true, -1));
     var runs =
         placings.stream().map(one -> TestCommands.run("a", 0, 1, 0, 0, List.of(), one)).toList();

@@ -18,6 +18,7 @@ import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Timeline;
+import io.keelmq.broker.state.model.TimerOptions;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LiteScript;
 import io.keelmq.broker.state.testing.StateScript;
@@ -257,7 +258,8 @@ class TimeJumpsTest {
 
   @Test
   void aProducerHasAllItsTimeToAnswerTheLastCheck() {
-    var once = new Placing(0, true, 1_000, new CheckSchedule((int) MINUTE, 1), false);
+    var once =
+        new Placing(0, true, 1_000, new CheckSchedule((int) MINUTE, 1), false, TimerOptions.NONE);
     var stored = expect(Reply.Stored.class, script.apply(batch("p", 1, held("t", 0, 100, once))));
     pass(1_000);
     var check = TestCommands.heardCheck(topicId(), stored.held().get(0).orElseThrow(), 1);

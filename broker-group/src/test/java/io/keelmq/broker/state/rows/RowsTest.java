@@ -19,6 +19,7 @@ import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.TimerOptions;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.model.Unanswered;
@@ -190,7 +191,8 @@ class RowsTest {
             Optional.empty(),
             0,
             Optional.empty(),
-            checksum);
+            checksum,
+            TimerOptions.NONE);
 
     assertArrayEquals(ofRun, Rows.run(run));
     assertEquals(run, Rows.run(3, ofRun));
@@ -328,7 +330,8 @@ class RowsTest {
               Optional.empty(),
               0,
               Optional.empty(),
-              OptionalInt.empty());
+              OptionalInt.empty(),
+              TimerOptions.NONE);
 
       assertEquals(half, Rows.held(Rows.held(half)));
       assertFalse(Rows.held(Rows.held(half.committedAt(3))).half());

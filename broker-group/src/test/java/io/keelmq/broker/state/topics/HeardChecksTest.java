@@ -17,6 +17,7 @@ import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.HeldCounts;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
+import io.keelmq.broker.state.model.TimerOptions;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.TestCommands;
@@ -126,7 +127,7 @@ class HeardChecksTest {
 
   @Test
   void aScheduleSetsIntervalAndCount() {
-    var placing = new Placing(0, true, 0, new CheckSchedule(2_000, 300), false);
+    var placing = new Placing(0, true, 0, new CheckSchedule(2_000, 300), false, TimerOptions.NONE);
     expectRejected(
         Rejection.FEATURE_LEVEL, script.apply(batch("p", 1, held("deals", 0, 100, placing))));
     script.raised();
@@ -145,7 +146,7 @@ class HeardChecksTest {
   @Test
   void aShortScheduleStillWaitsForAbsentProducers() {
     script.raised();
-    send(new Placing(0, true, 0, new CheckSchedule(1_000, 1), false));
+    send(new Placing(0, true, 0, new CheckSchedule(1_000, 1), false, TimerOptions.NONE));
 
     for (int check = 1; check <= Limits.MAX_MISSED_CHECKS; check++) {
       ask();

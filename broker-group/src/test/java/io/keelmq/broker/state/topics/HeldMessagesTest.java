@@ -23,6 +23,7 @@ import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.HeldCounts;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
+import io.keelmq.broker.state.model.TimerOptions;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Rows;
@@ -421,7 +422,8 @@ class HeldMessagesTest {
                 false,
                 time(900),
                 0,
-                0),
+                0,
+                TimerOptions.NONE),
             new HeldRun(
                 second,
                 1,
@@ -429,7 +431,8 @@ class HeldMessagesTest {
                 false,
                 time(50),
                 0,
-                0)),
+                0,
+                TimerOptions.NONE)),
         all);
     assertEquals(all.subList(0, 1), script.view.held(later, Optional.empty(), 1));
     assertEquals(all.subList(1, 2), script.view.held(later, Optional.of(first), 10));

@@ -51,13 +51,13 @@ final class RowFill {
 
   /** A run of one message. Consecutive numbers go to the queues in turn. */
   static Run.Builder run(String topic, long number, byte[] body) {
+    return run(topic, number, Message.newBuilder().setBody(ByteString.copyFrom(body)));
+  }
+
+  static Run.Builder run(String topic, long number, Message.Builder message) {
     var record = ByteString.newOutput();
     try {
-      Message.newBuilder()
-          .setMessageId(Long.toHexString(number))
-          .setBody(ByteString.copyFrom(body))
-          .build()
-          .writeDelimitedTo(record);
+      message.setMessageId(Long.toHexString(number)).build().writeDelimitedTo(record);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -33,6 +33,7 @@ public final class SizeBench implements Callable<Integer> {
   enum Row {
     STORED,
     DELAYED,
+    TIMER_KEYS,
     IDLE_REMOTING,
     IDLE_SDK,
     TOPICS,
@@ -135,6 +136,7 @@ public final class SizeBench implements Callable<Integer> {
     switch (row) {
       case STORED -> new StoredRow(trial).measure();
       case DELAYED -> new DelayedRow(trial).measure();
+      case TIMER_KEYS -> new TimerKeysRow(trial).measure();
       case IDLE_REMOTING -> new IdleRow(trial, 5_000, false).measure();
       case IDLE_SDK -> new IdleRow(trial, 2_000, true).measure();
       case TOPICS -> new TopicsRow(trial).measure();

@@ -1,6 +1,7 @@
 package io.keelmq.broker.serve.remoting.message;
 
 import io.keelmq.common.Durations;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.remoting.DelayLevels;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.ResponseCode;
@@ -26,6 +27,18 @@ public final class Delays {
       return nowMillis + levels.millisOf(level);
     }
     long delayMillis = timerMillis(message, nowMillis);
+    check(delayMillis, maxDelay);
+    return delayMillis > 0 ? nowMillis + delayMillis : 0;
+  }
+
+  /**
+   * @throws RemotingException if the delay of a half message is not a number, or too long
+   */
+  public static void checkAfterCommit(SentMessage half, Duration maxDelay) {
+    check(half.number(TimerProperties.DELAY).orElse(0), maxDelay);
+  }
+
+  private static void check(long delayMillis, Duration maxDelay) {
     if (delayMillis > maxDelay.toMillis()) {
       throw new RemotingException(
           ResponseCode.ILLEGAL_MESSAGE,
@@ -34,7 +47,6 @@ public final class Delays {
                   Durations.beyond(Duration.ofMillis(delayMillis), maxDelay),
                   Durations.exact(maxDelay)));
     }
-    return delayMillis > 0 ? nowMillis + delayMillis : 0;
   }
 
   private static long timerMillis(SentMessage message, long nowMillis) {

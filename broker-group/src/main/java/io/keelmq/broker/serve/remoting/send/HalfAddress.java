@@ -17,6 +17,10 @@ import java.util.Optional;
 record HalfAddress(long commitLogOffset, long queueOffset) {
 
   private static final int NO_RETRY_QUEUE = 1_023;
+
+  /** In its place: the first broker group has the message, and maybe no queue of the topic. */
+  private static final int IN_FIRST_GROUP = 1_022;
+
   private static final int POSITION_BITS = 26;
   private static final int HALF_HASH_BITS = 16;
   private static final int HALF_HASH_MASK = (1 << HALF_HASH_BITS) - 1;
@@ -25,13 +29,18 @@ record HalfAddress(long commitLogOffset, long queueOffset) {
    * @param queue any queue of the topic in the broker group that has the message
    */
   static HalfAddress of(String topic, int queue, HeldId id) {
+    return of(topic, NO_RETRY_QUEUE, queue, id);
+  }
+
+  static HalfAddress inFirstGroup(String topic, HeldId id) {
+    return of(topic, IN_FIRST_GROUP, 0, id);
+  }
+
+  private static HalfAddress of(String topic, int mark, int queue, HeldId id) {
     int hash = hash(topic);
     var address =
         new MessageAddress(
-            true,
-            hash >>> HALF_HASH_BITS,
-            NO_RETRY_QUEUE,
-            ((long) queue << POSITION_BITS) | id.position());
+            true, hash >>> HALF_HASH_BITS, mark, ((long) queue << POSITION_BITS) | id.position());
     return new HalfAddress(
         address.commitLogOffset(), (id.logIndex() << HALF_HASH_BITS) | (hash & HALF_HASH_MASK));
   }
@@ -39,7 +48,7 @@ record HalfAddress(long commitLogOffset, long queueOffset) {
   /** Empty if the numbers are not those of a half message. */
   static Optional<HalfAddress> parse(long commitLogOffset, long queueOffset) {
     return MessageAddress.parse(commitLogOffset)
-        .filter(address -> address.retry() && address.queue() == NO_RETRY_QUEUE && queueOffset > 0)
+        .filter(address -> address.retry() && address.queue() >= IN_FIRST_GROUP && queueOffset > 0)
         .map(address -> new HalfAddress(commitLogOffset, queueOffset));
   }
 
@@ -52,6 +61,10 @@ record HalfAddress(long commitLogOffset, long queueOffset) {
 
   int topicHash() {
     return (address().topicHash() << HALF_HASH_BITS) | (int) (queueOffset & HALF_HASH_MASK);
+  }
+
+  boolean isInFirstGroup() {
+    return address().queue() == IN_FIRST_GROUP;
   }
 
   int queue() {

@@ -53,9 +53,11 @@ record PendingHandler(RemotingContext context, Origins origins) {
         .thenApply(
             layout -> {
               ServerContext holder =
-                  context
-                      .groupOf(layout, address.queue())
-                      .orElseThrow(PendingHandler::noHalfMessage);
+                  address.isInFirstGroup()
+                      ? context.first()
+                      : context
+                          .groupOf(layout, address.queue())
+                          .orElseThrow(PendingHandler::noHalfMessage);
               return new PendingHandle(
                   layout.topic(), new HeldName(address.id(), holder.nameForIds()), "");
             });

@@ -176,7 +176,11 @@ record ProducerGroupChecks(RemotingContext context, ClientDirectory members)
         .topic(handle.topic())
         .flatMap(layout -> layout.queuesOf(group).stream().findFirst())
         .map(queue -> HalfAddress.of(handle.topic(), queue, handle.held().id()))
-        .orElseGet(() -> new HalfAddress(MessageAddress.PENDING, 0));
+        .orElseGet(
+            () ->
+                handle.held().group().isEmpty()
+                    ? HalfAddress.inFirstGroup(handle.topic(), handle.held().id())
+                    : new HalfAddress(MessageAddress.PENDING, 0));
   }
 
   /** Each check of a message begins with the next one, because a producer may never decide. */

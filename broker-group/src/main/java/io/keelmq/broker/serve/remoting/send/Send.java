@@ -4,6 +4,7 @@ import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.keelmq.access.SenderMark;
+import io.keelmq.broker.serve.publish.SendLanes;
 import io.keelmq.broker.serve.publish.SendRun;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.message.Compression;
@@ -12,6 +13,8 @@ import io.keelmq.broker.serve.remoting.message.MessageProperties;
 import io.keelmq.broker.serve.remoting.message.SentMessage;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Names;
+import io.keelmq.common.ResourceNames;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
@@ -65,15 +68,17 @@ record Send(
     List<SentMessage> messages =
         isBatch ? SentMessage.ofBatch(request.body(), Limits.MAX_BATCH_MESSAGES) : List.of(whole);
     long bornMillis = request.number("bornTimestamp", 0);
+    String topic = request.topic("topic");
     Function<SentMessage, Message.Builder> toRecord =
         message -> {
           if (isBatch && (isHalf(message) || dueMillis(message, context) != 0)) {
             throw illegal("a batch cannot have delayed or half messages: send them one by one");
           }
-          return record(message, newIds).setBornTimeMillis(bornMillis).setBornHost(bornHost);
+          Message.Builder record =
+              record(message, newIds).setBornTimeMillis(bornMillis).setBornHost(bornHost);
+          return ResourceNames.hasCopies(topic) ? TimerProperties.removeFrom(record) : record;
         };
 
-    String topic = request.topic("topic");
     var first = SendRequest.newBuilder().setTopic(topic);
     Message.Builder record = toRecord.apply(messages.get(0));
     Optional<String> retryingGroup = BrokerNames.groupOfRetries(topic);
@@ -86,6 +91,7 @@ record Send(
       first.setTopic(Names.DEAD_LETTERS + retryingGroup.get());
       record.removeProperties(MessageProperties.DELAY_LEVEL);
     } else if (retryingGroup.isEmpty() && isHalf(whole)) {
+      Delays.checkAfterCommit(whole, context.rocketmq().maxRemotingDelay());
       first.setHalf(true).setFirstCheckMillis(firstCheckMillis(whole, context));
       record.setSenderMark(SenderMark.of(request.permit().user(), record.getMessageId()));
       record.setProducerGroup(
@@ -101,7 +107,7 @@ record Send(
     }
     boolean isPending = first.getHalf() || first.getDeliverAtMillis() != 0;
     // RocketMQ checks the type of a topic only in the proxy for its gRPC SDKs.
-    first.setAnyTopicType(isPending);
+    first.setAnyTopicType(isPending || TimerProperties.hasKey(record));
     if (isBatch && isPending) {
       throw illegal("a batch cannot be delayed or half: send its messages one by one");
     }
@@ -121,6 +127,11 @@ record Send(
 
   Message message() {
     return first.getMessage();
+  }
+
+  /** The sends of a connection to one topic keep their order if this is equal. */
+  int lane() {
+    return TimerProperties.hasKey(message()) ? SendLanes.TIMER_KEYS : position;
   }
 
   Send withPlainBody(ByteString body) {

@@ -17,6 +17,7 @@ import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.common.HostPort;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Handler;
@@ -81,7 +82,7 @@ final class SendFrameHandler implements Handler {
     }
     var call = new Call(request, producer.lanes, storeHost(producer, connection));
     producer.order.startInOrder(
-        new SendOrder.Lane(send.topic(), send.position()), () -> call.start(send));
+        new SendOrder.Lane(send.topic(), send.lane()), () -> call.start(send));
     return call.answer;
   }
 
@@ -192,7 +193,10 @@ final class SendFrameHandler implements Handler {
     private CompletableFuture<SendResponse> withStateOfCopy(
         Send send, SendRun run, TopicLayout layout, SendResponse stored) {
       Optional<ServerContext> holder = context.groupOf(layout, stored.getQueue());
-      if (!send.first().getHalf() || !isOutdatedCopy(send, stored) || holder.isEmpty()) {
+      if (!send.first().getHalf()
+          || run.hasTimerKey()
+          || !isOutdatedCopy(send, stored)
+          || holder.isEmpty()) {
         return completedFuture(stored);
       }
       return RemotingErrors.<SendResponse>future(
@@ -245,7 +249,10 @@ final class SendFrameHandler implements Handler {
                 send.message().getMessageId());
         if (send.first().getHalf()) {
           fields.put("transactionId", handle.transactionId());
-          var address = HalfAddress.of(send.topic(), stored.getQueue(), handle.held().id());
+          HalfAddress address =
+              TimerProperties.hasKey(send.message())
+                  ? HalfAddress.inFirstGroup(send.topic(), handle.held().id())
+                  : HalfAddress.of(send.topic(), stored.getQueue(), handle.held().id());
           fields.put("msgId", storeHost.messageId(address.commitLogOffset()));
           fields.put("queueOffset", Long.toString(address.queueOffset()));
         } else {

@@ -14,6 +14,7 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.Durations;
 import io.keelmq.common.MessageLimits;
 import io.keelmq.common.Sizes;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.rocketmq.RouteShaper;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Message;
@@ -51,6 +52,7 @@ public final class MessageChecks {
         .or(() -> messageGroup(system))
         .or(() -> liteTopic(system))
         .or(() -> delivery(system, nowMillis, maxDelayMillis))
+        .or(() -> timer(message, maxDelayMillis))
         .or(() -> recovery(system))
         .or(() -> priority(system));
   }
@@ -209,19 +211,31 @@ public final class MessageChecks {
     return absurd
             || aheadSeconds > maxDelayMillis / 1_000 + 1
             || Times.millis(at) - nowMillis > maxDelayMillis
-        ? failedCheck(
-            Code.ILLEGAL_DELIVERY_TIME,
-            "delivery in "
-                + ahead(Times.millis(at) - nowMillis, maxDelayMillis)
-                + ": at most "
-                + Durations.exact(java.time.Duration.ofMillis(maxDelayMillis))
-                + ", unless the brokers' setting delay.max is raised")
+        ? tooLate(Times.millis(at) - nowMillis, maxDelayMillis)
         : FINE;
   }
 
-  private static String ahead(long millis, long mostMillis) {
-    return Durations.beyond(
-        java.time.Duration.ofMillis(millis), java.time.Duration.ofMillis(mostMillis));
+  private static Optional<Status> timer(Message message, long maxDelayMillis) {
+    try {
+      long delayMillis = TimerProperties.of(message.getUserPropertiesMap()).delayMillis();
+      return delayMillis > maxDelayMillis ? tooLate(delayMillis, maxDelayMillis) : FINE;
+    } catch (TimerProperties.Invalid invalid) {
+      return failedCheck(
+          invalid.code() == io.keelmq.v1.Code.ILLEGAL_DELIVERY_TIME
+              ? Code.ILLEGAL_DELIVERY_TIME
+              : Code.ILLEGAL_MESSAGE_PROPERTY_KEY,
+          invalid.getMessage());
+    }
+  }
+
+  private static Optional<Status> tooLate(long millis, long mostMillis) {
+    var most = java.time.Duration.ofMillis(mostMillis);
+    return failedCheck(
+        Code.ILLEGAL_DELIVERY_TIME,
+        "delivery in %s: at most %s, unless the brokers' setting delay.max is raised"
+            .formatted(
+                Durations.beyond(java.time.Duration.ofMillis(millis), most),
+                Durations.exact(most)));
   }
 
   private static Optional<Status> recovery(SystemProperties system) {

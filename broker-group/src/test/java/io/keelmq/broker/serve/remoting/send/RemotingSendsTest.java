@@ -705,6 +705,97 @@ class RemotingSendsTest {
   }
 
   @Test
+  void sendsWithATimerKeyKeepTheirOrderOverAllQueuesAndAnElection() throws IOException {
+    CLUSTER.group.pauseApply(true);
+    var calls = new ArrayList<Integer>();
+    for (int i = 0; i <= 20; i++) {
+      String properties = "keelmq.timer.key=A-17;TIMER_DELAY_SEC=20";
+      calls.add(atFollower.send(SEND, fields(properties, "queueId", "" + i % 2), bytes("" + i)));
+    }
+    CLUSTER.brokers.runUntil(() -> CLUSTER.group.queuedSends() > 0);
+    CLUSTER.group.elect(2);
+    CLUSTER.group.pauseApply(false);
+    calls.forEach(call -> place(atFollower.response(call)));
+    CLUSTER.group.elect(0);
+
+    passTime(20_000);
+    assertEquals(List.of("20"), bodies());
+    assertEquals(List.of(), CLUSTER.stored(topic, 1));
+  }
+
+  @Test
+  void aCancelHasARecallHandleOnlyIfItHasRemovedATimer() throws IOException {
+    place(atLeader.call(SEND, fields("keelmq.timer.key=A;DELAY=3"), "timer"));
+    var cancel = fields("keelmq.timer.key=A;keelmq.timer.cancel=true", "queueId", "1");
+
+    assertTrue(atFollower.call(SEND, cancel, "cancel").fields().containsKey("recallHandle"));
+    Received late = atFollower.call(SEND, cancel, "cancel");
+
+    assertEquals("1@0", place(late));
+    assertEquals(null, late.fields().get("recallHandle"));
+    assertEquals(List.of(), pending(topic));
+    assertEquals(List.of(), CLUSTER.stored(topic, 1));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", ";keelmq.timer.key=A"})
+  void theDelayOfAHalfMessageBeginsAtItsCommit(String key) throws IOException {
+    topic += key.length();
+    createTopics(topic);
+    Received half = atFollower.call(SEND, fields("TRAN_MSG=true;keelmq.delay.ms=5000" + key), "m");
+    passTime(4_000);
+    assertEquals(0, endByAddress(atLeader, half, 8).code());
+
+    passTime(4_000);
+    assertEquals(List.of(), bodies());
+    passTime(1_000);
+    assertEquals(List.of("m"), bodies());
+  }
+
+  @Test
+  void refusesWrongTimerPropertiesAndStoresNothing() throws IOException {
+    byte[] body = bytes("m");
+    assertRefused("keelmq.timer.cancel=true", fields("keelmq.timer.cancel=true"), body);
+    assertRefused("keelmq.timer.kye", fields("keelmq.timer.kye=A;DELAY=3"), body);
+    assertRefused("keelmq.delay.ms=5s", fields("TRAN_MSG=true;keelmq.delay.ms=5s"), body);
+    assertRefused("keelmq.delay.ms=-5", fields("TRAN_MSG=true;keelmq.delay.ms=-5"), body);
+    assertRefused("delay.max", fields("TRAN_MSG=true;keelmq.delay.ms=999999999"), body);
+    assertRefused("is for half messages", fields("keelmq.delay.ms=5"), body);
+    assertRefused(
+        "send it by itself",
+        fields("", "batch", "true"),
+        batchWith("keelmq.timer.key=A", "a", "b"));
+
+    assertEquals(List.of(), pending(topic));
+    assertEquals(List.of(), bodies());
+  }
+
+  @Test
+  void copiesForTheRetryTopicDoNotReplaceEachOther() {
+    String retries = "%RETRY%" + topic;
+    for (String body : List.of("first", "second")) {
+      place(atFollower.call(SEND, fields("keelmq.timer.key=A;DELAY=3", "topic", retries), body));
+    }
+
+    assertEquals(2, pending(retries).size());
+  }
+
+  @Test
+  void level6RefusesTimerProperties() {
+    var old = new SendCluster(6, "off");
+    try {
+      old.group.apply(TestCommands.createTopic(topic, TopicType.MIXED, 1, 0));
+      for (String properties : List.of("keelmq.timer.key=A", "TRAN_MSG=true;keelmq.delay.ms=5")) {
+        Received answer = old.connect(1).call(SEND, fields(properties), "m");
+        assertTrue(answer.remark().contains("need feature level 7"), answer::toString);
+      }
+      assertEquals(0, old.group.state().heldCounts().waiting());
+    } finally {
+      old.stop();
+    }
+  }
+
+  @Test
   void aCheckReachesItsProducerGroupAtAnotherBroker() throws IOException {
     String half = "TRAN_MSG=true;PGROUP=" + topic + ";UNIQ_KEY=";
     end(atFollower.call(SEND, fields(half + "A"), "rolled back"), 12);
@@ -991,13 +1082,17 @@ class RemotingSendsTest {
   }
 
   private static byte[] batch(String... bodies) throws IOException {
+    return batchWith("UNIQ_KEY=B", bodies);
+  }
+
+  private static byte[] batchWith(String properties, String... bodies) throws IOException {
     var batch = new ByteArrayOutputStream();
     var out = new DataOutputStream(batch);
     for (String body : bodies) {
       out.write(new byte[16]);
       out.writeInt(body.length());
       out.writeBytes(body);
-      out.writeUTF(wire("UNIQ_KEY=B"));
+      out.writeUTF(wire(properties));
     }
     return batch.toByteArray();
   }

@@ -67,7 +67,7 @@ abstract class HeldListCommand extends CliCommand {
     var table =
         half
             ? new Table("HELD_ID", "QUEUE", "SENT", "NEXT_CHECK", "CHECKS", "HEARD", "BODY")
-            : new Table("HELD_ID", "QUEUE", "SENT", "DUE", "BODY");
+            : new Table("HELD_ID", "QUEUE", "SENT", "DUE", "TIMER_KEY", "BODY");
     for (HeldMessage message : messages) {
       String sent = MessageWriter.time(message.stored());
       String due = MessageWriter.time(message.due());
@@ -82,7 +82,13 @@ abstract class HeldListCommand extends CliCommand {
             message.heardChecks(),
             body);
       } else {
-        table.row(message.heldId(), message.queue(), sent, due, body);
+        table.row(
+            message.heldId(),
+            message.queue(),
+            sent,
+            due,
+            message.timerKey().isEmpty() ? "-" : message.timerKey(),
+            body);
       }
       table.orJson(toJson(message));
     }
@@ -105,7 +111,8 @@ abstract class HeldListCommand extends CliCommand {
             .put("queue", message.queue())
             .put("messages", message.count())
             .put("store_time", MessageWriter.time(message.stored()))
-            .put("due_time", MessageWriter.time(message.due()));
+            .put("due_time", MessageWriter.time(message.due()))
+            .put("timer_key", message.timerKey());
     if (message.half()) {
       json.put("checks", message.checks()).put("heard_checks", message.heardChecks());
     }

@@ -3,6 +3,7 @@ package io.keelmq.client.cli.messages;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.json.JsonLine;
+import io.keelmq.common.TimerProperties;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -96,7 +97,10 @@ record JsonMessage(
             .messageGroup(messageGroup)
             .traceContext(traceContext)
             .gzip(gzip);
-    properties.forEach(builder::property);
+    // The line is a copy, which must not replace a newer timer.
+    properties.entrySet().stream()
+        .filter(property -> !TimerProperties.isOwn(property.getKey()))
+        .forEach(property -> builder.property(property.getKey(), property.getValue()));
     return builder;
   }
 

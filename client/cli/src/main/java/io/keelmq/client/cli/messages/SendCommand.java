@@ -15,6 +15,7 @@ import io.keelmq.client.cli.base.TopicOption;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Json;
 import io.keelmq.common.Sizes;
+import io.keelmq.common.TimerProperties;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -51,9 +52,6 @@ public final class SendCommand extends CliCommand {
 
   /** How long to wait for pending receipts after Ctrl-C. */
   private static final long STOP_MILLIS = 2_000;
-
-  /** Brokers reject longer delays. */
-  private static final Duration LONGEST_DELAY = Duration.ofDays(40);
 
   @Parameters(
       paramLabel = "BODY",
@@ -117,6 +115,18 @@ public final class SendCommand extends CliCommand {
       paramLabel = "N",
       description = "from 0, higher is delivered first; for topics of type priority")
   Integer priority;
+
+  @Option(
+      names = "--timer-key",
+      paramLabel = "KEY",
+      description = "replace the delayed message with this timer key; with --half, at the commit")
+  String timerKey;
+
+  @Option(
+      names = "--delay-after-commit",
+      paramLabel = "TIME",
+      description = "with --half: deliver the message this long after its commit")
+  Duration delayAfterCommit;
 
   /** When messages become visible to consumers. */
   static final class When {
@@ -201,6 +211,9 @@ public final class SendCommand extends CliCommand {
     if ((decision.commit || decision.rollback) && !when.half) {
       throw CliError.usage("--commit and --rollback require --half");
     }
+    if (delayAfterCommit != null && (!when.half || delayAfterCommit.isZero())) {
+      throw CliError.usage("--delay-after-commit requires --half, and a time above zero");
+    }
     byte[] single =
         body != null ? body.getBytes(StandardCharsets.UTF_8) : file != null ? read(file) : null;
     send(single);
@@ -211,12 +224,14 @@ public final class SendCommand extends CliCommand {
         deliverAt != null
             ? Duration.between(console().clock().instant(), deliverAt)
             : when.delay != null ? when.delay : Duration.ZERO;
-    if (ahead.compareTo(LONGEST_DELAY) > 0) {
+    if (ahead.compareTo(TimerProperties.MAX_DELAY) > 0) {
       throw new CliError(
           ExitCodes.USAGE,
           "ILLEGAL_DELIVERY_TIME",
           "delivery in %s: at most %s"
-              .formatted(Durations.beyond(ahead, LONGEST_DELAY), Durations.text(LONGEST_DELAY)));
+              .formatted(
+                  Durations.beyond(ahead, TimerProperties.MAX_DELAY),
+                  Durations.text(TimerProperties.MAX_DELAY)));
     }
   }
 
@@ -364,6 +379,12 @@ public final class SendCommand extends CliCommand {
     if (deliverAt != null) {
       builder.deliverAt(deliverAt);
     }
+    if (timerKey != null) {
+      builder.timerKey(timerKey);
+    }
+    if (delayAfterCommit != null) {
+      builder.delayAfterCommit(delayAfterCommit);
+    }
     properties.forEach(builder::property);
     return builder;
   }
@@ -396,6 +417,9 @@ public final class SendCommand extends CliCommand {
   private String offset(Receipt receipt) {
     if (decision.rollback) {
       return "rolled back";
+    }
+    if (Boolean.parseBoolean(properties.get(TimerProperties.CANCEL)) && !when.half) {
+      return receipt.isHeld() ? "cancelled " + receipt.heldId() : "not pending";
     }
     return receipt.offset() == Receipt.NO_OFFSET
         ? "held " + receipt.heldId()

@@ -6,6 +6,7 @@ import io.keelmq.client.migrate.rocketmq.StoredMessage;
 import io.keelmq.client.migrate.source.SourceCursor;
 import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.common.MessageLimits;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
 import java.io.IOException;
@@ -78,6 +79,8 @@ public final class Copies {
     KEPT.stream()
         .filter(properties::containsKey)
         .forEach(name -> copy.putProperties(name, properties.get(name)));
+    // RocketMQ has not acted on them, and a copy must keep its offset.
+    TimerProperties.removeFrom(copy);
     try {
       return copy.setBody(UnsafeByteOperations.unsafeWrap(from.body().unpack())).build();
     } catch (IOException e) {

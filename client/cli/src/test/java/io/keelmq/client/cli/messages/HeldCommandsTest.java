@@ -50,6 +50,22 @@ class HeldCommandsTest {
   }
 
   @Test
+  void replacesListsAndCancelsATimerByItsKey() {
+    assertEquals(0, keelmq.run("send --topic orders --timer-key A --delay 1h one".split(" ")));
+    String half = "send --topic orders --timer-key A --half --commit --delay-after-commit 1h two";
+    assertEquals(0, keelmq.run(half.split(" ")));
+
+    assertEquals(0, keelmq.run("timer list --topic orders".split(" ")));
+    assertEquals(2, keelmq.outLines().size(), keelmq.out());
+    assertTrue(keelmq.outLines().get(1).matches(".* A +two"), keelmq.out());
+    String[] cancel = "timer cancel --key A --topic orders".split(" ", -1);
+    assertEquals(0, keelmq.run(cancel));
+    assertEquals(ExitCodes.NOT_FOUND, keelmq.run(cancel));
+    assertEquals(List.of(), keelmq.broker.pending("orders"));
+    assertEquals(List.of(), keelmq.broker.stored("orders"));
+  }
+
+  @Test
   void refusesOptionsThatContradictEachOther() {
     for (String line :
         List.of(
@@ -62,6 +78,10 @@ class HeldCommandsTest {
             "send --topic orders --at tomorrow hello",
             "tx resolve 1-7 --topic orders",
             "tx resolve 1-7 --topic orders --commit --rollback",
+            "send --topic orders --delay-after-commit 1s hello",
+            "send --topic orders --property keelmq.timer.cancel=true hello",
+            "timer cancel --topic orders",
+            "timer cancel 1-7 --key A --topic orders",
             "tx list",
             "timer list --topic orders --max 0",
             "timer")) {

@@ -1,0 +1,129 @@
+package io.keelmq.operate;
+
+import static io.keelmq.operate.Operator.DEADLINE;
+import static io.keelmq.operate.Operator.eventually;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.Producer;
+import io.keelmq.client.Reader;
+import io.keelmq.client.Receipt;
+import io.keelmq.client.RequestRejected;
+import io.keelmq.client.TransactionDecision;
+import io.keelmq.embedded.KeelExtension;
+import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.Code;
+import io.keelmq.v1.Topic;
+import io.keelmq.v1.TopicType;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The Java client's timer keys, on topics that have no queue in the first broker group. */
+@Tag("chaos")
+@Tag("cluster")
+class TimerClientTest {
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  @RegisterExtension static final KeelExtension KEEL = new KeelExtension();
+
+  @BeforeAll
+  static void addGroup() {
+    Operator.addGroup(KEEL.client().admin().withTimeout(DEADLINE), "g1", "n1");
+    Operator.awaitHighestLevel(KEEL.client().admin(), "g0");
+    Operator.awaitHighestLevel(KEEL.client().admin(), "g1");
+  }
+
+  @Test
+  void theLastSendOfAKeyWinsWhileItsTopicMovesAndGrows() {
+    createTopic("moving");
+    try (Producer producer = producer().open()) {
+      var sends = new ArrayList<CompletableFuture<Receipt>>();
+      for (int i = 0; i < 2_000; i++) {
+        sends.add(
+            producer.send(timer("moving", "K" + i % 2, "" + i).key("" + i).delay(HOUR).build()));
+        if (i == 500) {
+          var change = AlterTopicRequest.newBuilder().setTopic("moving").setQueues(4);
+          KEEL.client().admin().alterTopic(change.addGroups("g0").addGroups("g1").build());
+        }
+      }
+      sends.forEach(CompletableFuture::join);
+      assertEquals(List.of("K0 1998", "K1 1999"), pending("moving"));
+
+      assertTrue(producer.cancelTimer("moving", "K0").join());
+      assertFalse(producer.cancelTimer("moving", "K0").join());
+      producer.sendSync(timer("moving", "K1", "now").build());
+    }
+
+    eventually(() -> assertEquals(List.of(), pending("moving")));
+    assertEquals(List.of("now"), stored("moving"));
+  }
+
+  @Test
+  void aCheckCommitsAHalfMessageWhoseDelayThenBegins() {
+    createTopic("checked");
+    try (Producer producer =
+        producer().onCheck(Set.of("checked"), check -> TransactionDecision.COMMIT).open()) {
+      producer.sendSync(timer("checked", "K", "old").delay(HOUR).build());
+      Duration moment = Duration.ofMillis(100);
+      producer.sendHalfSync(
+          timer("checked", "K", "new")
+              .delayAfterCommit(moment)
+              .firstCheck(Duration.ofSeconds(2))
+              .build());
+
+      eventually(() -> assertEquals(List.of(), pending("checked")));
+    }
+    assertEquals(List.of("new"), stored("checked"));
+  }
+
+  @Test
+  void aDelayOfAMessageThatIsNotHalfFailsOnlyThatMessage() {
+    createTopic("refusing");
+    try (Producer producer = producer().open()) {
+      var plain = OutgoingMessage.builder("refusing").queue(0).body("plain");
+      var unused = producer.send(plain.build());
+      var refused =
+          assertThrows(
+              RequestRejected.class, () -> producer.sendSync(plain.delayAfterCommit(HOUR).build()));
+      assertEquals(Code.ILLEGAL_DELIVERY_TIME, refused.code());
+    }
+    assertEquals(List.of("plain"), stored("refusing"));
+  }
+
+  private static void createTopic(String name) {
+    var topic = Topic.newBuilder().setTopic(name).setType(TopicType.MIXED).setQueues(2);
+    KEEL.client().admin().createTopic(topic.build(), List.of("g1"));
+  }
+
+  private static Producer.Builder producer() {
+    return KEEL.client().producer().maxBlock(DEADLINE).deliveryTimeout(DEADLINE);
+  }
+
+  private static OutgoingMessage.Builder timer(String topic, String key, String body) {
+    return OutgoingMessage.builder(topic).timerKey(key).body(body);
+  }
+
+  private static List<String> pending(String topic) {
+    return KEEL.client().heldMessages().list(topic, 10, "").stream()
+        .map(held -> held.timerKey() + " " + held.messages().get(0).bodyText())
+        .toList();
+  }
+
+  private static List<String> stored(String topic) {
+    var bodies = new ArrayList<String>();
+    try (Reader reader = KEEL.client().reader(topic).follow(false).open()) {
+      reader.forEach(message -> bodies.add(message.bodyText()));
+    }
+    return bodies;
+  }
+}
