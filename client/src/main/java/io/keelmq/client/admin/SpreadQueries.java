@@ -91,7 +91,9 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
 
   /** Those of the topic, and the one that has its timer keys. */
   List<String> groupsWithPending(String topic) {
-    return groupsOf(topic).equals(FIRST) ? FIRST : core.topics().groupsWithPending(topic, timeout);
+    return List.copyOf(groupsOf(topic)).equals(FIRST)
+        ? FIRST
+        : core.topics().groupsWithPending(topic, timeout);
   }
 
   /** Any group of the topic can refuse an unknown queue. */
