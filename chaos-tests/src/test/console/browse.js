@@ -665,9 +665,163 @@ async function loseARight(call) {
   await picture("hidden group");
 }
 
+/** The pages say what they have understood and what they leave out, also in a small window. */
+async function hints() {
+  await page.setViewportSize({ width: 1280, height: 600 });
+  const token = await callAs("none", "login", { user: "anna", secret: "correct-horse" });
+  /** @type {Call} */
+  const call = (name, data) => callAs(token, name, data);
+  await logIn("anna", "correct-horse");
+  await call("create-topic", { topic: "notes", type: "mixed", queues: 1 });
+  await followNewMatches(call);
+  await findPendingMessages(call);
+  await resetByTime(call);
+  await finishALetter(call);
+  await repeatAndMistype(call);
+  await follow("Audit log");
+  await sees("CreateTopic");
+  await fits("audit");
+  await page.getByRole("button", { name: "Log out anna" }).scrollIntoViewIfNeeded();
+  await callAs(await page.evaluate(() => localStorage.getItem("session") ?? ""), "logout", {});
+  await sees("Your session has ended");
+  await logIn("reader", "battery-staple");
+  await follow("Definitions");
+  await type("Or paste its lines", '{"topic":"more"}');
+  await press("Preview");
+  await page.getByRole("heading", { name: "Preview" }).waitFor();
+  assert.equal(await page.getByRole("button", { name: "Apply" }).count(), 0);
+}
+
+/** No table needs a sideways scroll. @param {string} name */
+async function fits(name) {
+  await picture(name);
+  const hidden = await page.locator(".scroll").evaluateAll((all) => all.map((it) => it.scrollWidth - it.clientWidth));
+  assert.deepEqual(new Set(hidden), new Set([0]), name);
+}
+
+/** @param {Call} call */
+async function followNewMatches(call) {
+  for (let i = 0; i < 60; i++) await call("send", { topic: "notes", id: `old${i}`, key: "k", body: `old ${i}` });
+  await go("messages?topic=notes&key=k&to=now");
+  await sees("old 49");
+  await type("Filter messages", "old");
+  await sees("only the rows that are loaded");
+  await type("Filter messages", "");
+  await press("Live tail");
+  await sees("No match has been stored since");
+  await call("send", { topic: "notes", id: "new", key: " k ", properties: "color = red ", body: "fresh" });
+  await sees("fresh");
+  assert.equal(await page.locator("tbody tr").count(), 1);
+  await press("Pause updates");
+  await sees("waits until you resume");
+  await call("delete-topic", { topic: "notes" });
+  await call("create-topic", { topic: "notes", type: "mixed", queues: 1 });
+  await call("send", { topic: "notes", id: "newer", key: "k", properties: "color = red ", body: "reborn" });
+  await press("Resume updates");
+  await Promise.all([sees("created again"), sees("reborn")]);
+  await go(`messages?topic=notes&sql=${encodeURIComponent("color = 'red'")}`);
+  await sees("reborn");
+  await go(`messages?topic=notes&sql=${encodeURIComponent('color = "red"')}`);
+  await sees("in double quotes");
+}
+
+/** @param {Call} call */
+async function findPendingMessages(call) {
+  const send = (/** @type {string} */ id) =>
+    call("send", {
+      topic: "notes",
+      id: id.repeat(32),
+      key: "order-" + "7".repeat(26),
+      tag: "timeout-of-a-payment",
+      body: `timer ${id}`,
+      delay: "1h",
+    });
+  await send("a");
+  await go(`messages?topic=notes&key=order-${"7".repeat(26)}`);
+  await follow("pending message");
+  await sees("timer a");
+  await send("b");
+  await sees("timer b");
+  await fits("pending");
+  await press("Export");
+  await page.getByLabel("Format").selectOption("JSON lines");
+  assert.match(await downloaded("Export"), /"due_time":"20/);
+  await closed();
+  await press("Recall");
+  await approve("Recall");
+  await page.getByRole("status").getByText("is deleted").waitFor();
+}
+
+/** @param {Call} call */
+async function resetByTime(call) {
+  await call("create-group", { group: "readers", delays: "0" });
+  await call("pause-group", { group: "readers", paused: true });
+  await follow("Consumer groups");
+  await page.getByRole("row", { name: "readers" }).getByText("paused").waitFor();
+  await call("reset", { group: "readers", topic: "notes", position: { offsets: { 0: 0 } } });
+  await go("group?group=readers");
+  await press("Reset");
+  await type("To", "2207-01-31 12:00");
+  await press("Preview");
+  await asks("expected a time in the past");
+  await type("To", "2020-01-31 12:00");
+  await press("Preview");
+  await asks("The time is 2020-01-31 12:00:00.000 (");
+  await approve("Cancel");
+}
+
+/** ConsoleTest has prepared the letters. @param {Call} call */
+async function finishALetter(call) {
+  const topic = "%DLQ%payments";
+  await go(`messages?topic=${encodeURIComponent(topic)}`);
+  await sees("From topic");
+  await fits("dead letters");
+  await press("Export");
+  assert.match(await downloaded("Export"), /,source_topic,attempts,.*\r\n.*,"payments",1,/);
+  await closed();
+  await page.locator("tbody a").first().click();
+  await press("Discard");
+  await approve("Discard");
+  await sees("This dead letter is gone");
+  assert.deepEqual(await headerButtons(), []);
+  await dismiss(1);
+  await go("topic?topic=payments");
+  await press("Delete");
+  await asks("cannot be redelivered");
+  await approve("Cancel");
+  await call("change-access", { change: { secret: " battery-staple ", createUser: { name: "reader" } } });
+  await call("set-rule", { user: "reader", resources: "*", actions: "Get, List" });
+}
+
+/** @param {Call} call */
+async function repeatAndMistype(call) {
+  await call("create-topic", { topic: "plain", type: "normal" });
+  await follow("Topics");
+  await press("Create topic");
+  await type("Name", "plain");
+  await approve("Create");
+  await sees("existed already");
+  await press("Send message");
+  await asks("A delay needs a topic of type");
+  await approve("Cancel");
+  await follow("Quotas");
+  await press("Set quota");
+  await type("Subject", "Topic:plane");
+  await type("Limit", "1MiB");
+  await approve("Set");
+  await sees("Topic:plane does not exist");
+  await follow("Users");
+  await press("Create user");
+  await type("Access key", "nobody");
+  await type("Secret", " ");
+  await approve("Create");
+  await asks("cannot log in");
+  await approve("Cancel");
+}
+
 try {
   await page.goto(address);
-  await ({ empty, full, chores, login, truth }[scenario] ?? assert.fail)();
+  await ({ empty, full, chores, login, truth, hints }[scenario] ?? assert.fail)();
 } catch (failure) {
   console.error(errors);
   await page.screenshot({ path: `${pictures}/failed.png` });

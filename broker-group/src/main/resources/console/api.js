@@ -1,4 +1,5 @@
 // Calls to the broker.
+import { withDurations } from "./format.js";
 
 export const session = {
   node: "",
@@ -9,8 +10,10 @@ export const session = {
   mayTransfer: false,
   mayCreateTopic: false,
   mayCreateGroup: false,
+  mayDefine: false,
   maySend: false,
   needsLogin: false,
+  paused: false,
 };
 
 const ROWS_PER_MILLI = 5;
@@ -37,7 +40,7 @@ export async function call(name, given) {
   });
   const answer = await response.json();
   session.needsLogin ||= response.status === 401;
-  if (!response.ok) throw new Error(answer.error, { cause: response.status });
+  if (!response.ok) throw new Error(withDurations(answer.error), { cause: response.status });
   if (name === "activity" && !("once" in given)) {
     const rows = answer.totals.topics + answer.totals.consumerGroups;
     restsUntil = performance.now() + rows / ROWS_PER_MILLI;
@@ -53,6 +56,9 @@ export const reason = (failure) => (failure instanceof Error ? failure.message :
 
 /** @param {unknown} failure */
 export const isForbidden = (failure) => failure instanceof Error && failure.cause === 403;
+
+/** Whether the request itself is at fault, so that a repeat cannot help. @param {unknown} failure */
+export const isRefused = (failure) => failure instanceof Error && failure.cause === 400;
 
 export const newMessageId = () =>
   `console-${[...crypto.getRandomValues(new Uint32Array(3))].map((part) => part.toString(36)).join("")}`;

@@ -4,7 +4,7 @@ import { ask, isForbidden, isResting, reason, session } from "./api.js";
 import { field, onSubmit } from "./forms.js";
 import { jobCards, loadJobs } from "./jobs.js";
 import { DEAD_LETTERS } from "./format.js";
-import { alert, button } from "./parts.js";
+import { alert, button, only } from "./parts.js";
 import { quotas, user, users } from "./pages/access.js";
 import { brokers } from "./pages/brokers.js";
 import { audit, connections, settings } from "./pages/servers.js";
@@ -17,6 +17,8 @@ import { overview } from "./pages/overview.js";
 import { topic } from "./pages/topic.js";
 
 const REFRESH_MILLIS = 3_000;
+const SESSION_ENDED =
+  "Your session has ended. That happens after 12 hours, when this broker restarts, and when your user or its secret changes.";
 const PAGES = new Map(
   Object.entries({
     overview,
@@ -55,7 +57,6 @@ const MENU = Object.entries({
 
 /** @type {{ menu: string, load: () => Promise<View>, view?: View, error: string, loading: boolean, again: boolean }} */
 let open;
-let paused = false;
 
 function navigate() {
   const [name, query] = (location.hash.slice(1) || "overview").split("?");
@@ -115,8 +116,8 @@ function draw() {
             <span class="quiet"
               >${session.node && `Broker ${session.node}${session.mayChange ? "" : ", read-only"}`}</span
             >
-            ${button(paused ? "Resume updates" : "Pause updates", togglePause)} ${button("Switch theme", switchTheme)}
-            ${session.user && button(`Log out ${session.user}`, logOut)}
+            ${button(session.paused ? "Resume updates" : "Pause updates", togglePause)}
+            ${button("Switch theme", switchTheme)} ${session.user && button(`Log out ${session.user}`, logOut)}
           </footer>
         </nav>
       </aside>
@@ -129,7 +130,7 @@ function draw() {
 const loginForm = () =>
   html`<form class="login" @submit=${onSubmit(logIn)}>
     <h1>Log in to KeelMQ</h1>
-    ${field("Access key", "user")}
+    ${only(localStorage.getItem("session"), html`<p class="quiet">${SESSION_ENDED}</p>`)} ${field("Access key", "user")}
     <label>Secret<input name="secret" type="password" autocomplete="current-password" /></label>${alert(
       open.error,
     )}<button class="primary">Log in</button>
@@ -156,7 +157,7 @@ async function logOut() {
 }
 
 function togglePause() {
-  paused = !paused;
+  session.paused = !session.paused;
   draw();
 }
 
@@ -178,6 +179,6 @@ addEventListener("keydown", (event) => {
   }
 });
 setInterval(() => {
-  if (!paused && !document.hidden && !session.needsLogin && !open.loading && !isResting()) load();
+  if (!session.paused && !document.hidden && !session.needsLogin && !open.loading && !isResting()) load();
 }, REFRESH_MILLIS);
 navigate();

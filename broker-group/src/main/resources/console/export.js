@@ -1,11 +1,12 @@
 // Files for the operator's machine.
 import { ask } from "./api.js";
-import { bytesOf, count, textOf } from "./format.js";
+import { attempts, bytesOf, count, hasFailed, letterReason, originalTopic, textOf, unpacked } from "./format.js";
 
 const MAX_MESSAGES = 100_000;
 const MAX_CHARACTERS = 64 << 20;
 const MAX_UNPACKED_BYTES = 16 << 20;
 const HEADS = ["topic", "queue", "offset", "stored", "message_id", "keys", "tag", "properties", "body", "body_base64"];
+const FURTHER_HEADS = ["compressed", "due_time", "source_topic", "attempts", "reason", "last_error"];
 
 /** @param {string} name @param {BlobPart[]} parts */
 export function download(name, parts) {
@@ -21,9 +22,24 @@ function cell(value) {
   return `"${text.replaceAll('"', '""')}"`;
 }
 
-/** @param {Found} found */
-function csvLine({ topic, queue, offset, storedMillis, message }) {
-  const text = textOf(bytesOf(message.body));
+/** What only dead letters, retries and pending messages have. @param {Found} found @returns {Record<string, string | number | false | undefined>} */
+const furtherFields = (found) => ({
+  ...(found.pending?.dueMillis && { due_time: new Date(found.pending.dueMillis).toISOString() }),
+  ...(hasFailed(found) && {
+    source_topic: originalTopic(found),
+    attempts: attempts(found),
+    reason: letterReason(found),
+    last_error: found.source?.lastError ?? "",
+  }),
+});
+
+/** The column `body` has a compressed body unpacked, and `body_base64` as it is stored. @param {Found} found */
+async function csvLine(found) {
+  const { topic, queue, offset, storedMillis, message } = found;
+  const body = bytesOf(message.body);
+  const text = message.gzip ? (await unpackedField(body)).unpacked_body : textOf(body);
+  /** @type {ReturnType<typeof furtherFields>} */
+  const further = { compressed: message.gzip && "gzip", ...furtherFields(found) };
   const cells = [
     topic,
     queue,
@@ -34,7 +50,8 @@ function csvLine({ topic, queue, offset, storedMillis, message }) {
     message.tag,
     JSON.stringify(message.properties),
     text ?? "",
-    text === undefined ? message.body : "",
+    text === undefined || message.gzip ? message.body : "",
+    ...FURTHER_HEADS.map((name) => further[name] || ""),
   ];
   return `${cells.map(cell).join(",")}\r\n`;
 }
@@ -48,25 +65,17 @@ function bodyField(name, bytes) {
   return { [`${name}_base64`]: btoa(binary) };
 }
 
-/** Some SDKs send zlib under the name gzip. @param {Uint8Array<ArrayBuffer>} bytes */
+/** @param {Uint8Array<ArrayBuffer>} bytes @returns {Promise<Record<string, string | undefined>>} */
 async function unpackedField(bytes) {
-  const format = bytes[0] === 0x1f && bytes[1] === 0x8b ? "gzip" : "deflate";
-  const reader = new Blob([bytes]).stream().pipeThrough(new DecompressionStream(format)).getReader();
-  const parts = [];
-  try {
-    for (let size = 0, next = await reader.read(); next.value; next = await reader.read()) {
-      size += next.value.length;
-      if (size > MAX_UNPACKED_BYTES) return { unpack_error: "the body unpacks to more than 16 MiB" };
-      parts.push(next.value);
-    }
-  } catch {
-    return { unpack_error: "the body is not valid gzip" };
-  }
-  return bodyField("unpacked_body", new Uint8Array(await new Blob(parts).arrayBuffer()));
+  const whole = await unpacked(bytes, MAX_UNPACKED_BYTES).catch(() => undefined);
+  if (!whole) return { unpack_error: "the body is not valid gzip" };
+  if (whole.length > MAX_UNPACKED_BYTES) return { unpack_error: "the body unpacks to more than 16 MiB" };
+  return bodyField("unpacked_body", whole);
 }
 
 /** The fields of `keelmq read -o json`, which `keelmq send --input json` reads. @param {Found} found */
-async function jsonLine({ topic, queue, offset, storedMillis, message }) {
+async function jsonLine(found) {
+  const { topic, queue, offset, storedMillis, message } = found;
   const body = bytesOf(message.body);
   const fields = {
     topic,
@@ -82,6 +91,7 @@ async function jsonLine({ topic, queue, offset, storedMillis, message }) {
     trace_context: message.traceContext || undefined,
     ...bodyField("body", body),
     ...(message.gzip && { gzip: true, ...(await unpackedField(body)) }),
+    ...furtherFields(found),
   };
   return `${JSON.stringify(fields)}\n`;
 }
@@ -102,9 +112,9 @@ function naming() {
 
 /**
  * Saves some rows of a page, and returns a notice. Their whole bodies are read again.
- * @param {Answers["search"]} search @param {Found[]} rows as it has found them @param {Found[]} chosen @param {boolean} asCsv
+ * @param {Answers["search"]} search @param {Found[]} rows as it has found them @param {Found[]} chosen @param {boolean} asCsv @param {AbortSignal} stop
  */
-export async function exportRows(search, rows, chosen, asCsv) {
+export async function exportRows(search, rows, chosen, asCsv, stop) {
   if (!chosen.length) throw new Error("The table has no rows.");
   const names = rows.map(naming());
   const wanted = new Set(chosen.map((row) => names[rows.indexOf(row)]));
@@ -114,20 +124,22 @@ export async function exportRows(search, rows, chosen, asCsv) {
     { ...search, fromMillis: Math.min(...times), toMillis: Math.max(...times) + 1 },
     (found) => wanted.has(nameOf(found)),
     asCsv,
+    stop,
   );
   if (saved < chosen.length)
     throw new Error(`The file has only ${count(saved)} of ${count(chosen.length)} messages. The others are gone.`);
   return `Messages exported: ${count(saved)}`;
 }
 
-/** Saves all that a search finds, and returns a notice. @param {Answers["search"]} search @param {boolean} asCsv */
-export const exportAll = async (search, asCsv) => `Messages exported: ${count(await save(search, () => true, asCsv))}`;
+/** Saves all that a search finds, and returns a notice. @param {Answers["search"]} search @param {boolean} asCsv @param {AbortSignal} stop */
+export const exportAll = async (search, asCsv, stop) =>
+  `Messages exported: ${count(await save(search, () => true, asCsv, stop))}`;
 
 /**
  * Returns the number of messages in the file.
- * @param {Answers["search"]} search @param {(found: Found) => boolean} isWanted @param {boolean} asCsv
+ * @param {Answers["search"]} search @param {(found: Found) => boolean} isWanted @param {boolean} asCsv @param {AbortSignal} stop
  */
-async function save(search, isWanted, asCsv) {
+async function save(search, isWanted, asCsv, stop) {
   const lines = [];
   let { position } = search;
   let complete = false;
@@ -138,15 +150,19 @@ async function save(search, isWanted, asCsv) {
     // One at a time, because a page of small bodies can unpack to gigabytes.
     for (const found of messages) {
       if (characters >= MAX_CHARACTERS) break;
-      const line = asCsv ? csvLine(found) : await jsonLine(found);
+      const line = await (asCsv ? csvLine : jsonLine)(found);
       lines.push(line);
       characters += line.length;
     }
+    stop.throwIfAborted();
     position = page.position;
     complete = page.complete && lines.length - before === messages.length;
   }
   // The byte-order mark makes spreadsheets read UTF-8.
-  download(`${search.topic}.${asCsv ? "csv" : "jsonl"}`, asCsv ? [`\ufeff${HEADS}\r\n`, ...lines] : lines);
+  download(
+    `${search.topic}.${asCsv ? "csv" : "jsonl"}`,
+    asCsv ? [`\ufeff${HEADS},${FURTHER_HEADS}\r\n`, ...lines] : lines,
+  );
   if (!complete)
     throw new Error(`The file has only the first ${count(lines.length)} messages. Use keelmq read for more.`);
   return lines.length;

@@ -47,8 +47,15 @@ export function duration(millis) {
   return millis ? `${millis / length}${unit}` : "";
 }
 
+/** Brokers state times in milliseconds. What the operator has typed is in quotes, and stays. @param {string} error */
+export const withDurations = (error) =>
+  error.replace(/"[^"]*"|\b(\d{4,}) ms\b/g, (found, millis) => (millis ? duration(Number(millis)) : found));
+
 /** In the browser's time zone. @param {number} millis */
 export const time = (millis) => `${new Date(millis).toLocaleString("sv")}.${String(millis % 1000).padStart(3, "0")}`;
+
+/** @param {number} millis */
+export const timeWithZone = (millis) => `${time(millis)} (${Intl.DateTimeFormat().resolvedOptions().timeZone})`;
 
 /** Whether a message is a dead letter or a retry. A client's own copy has no source. @param {Found} found */
 export const hasFailed = (found) => Boolean(found.source) || found.topic.startsWith(DEAD_LETTERS);
@@ -80,6 +87,23 @@ export const sum = (rows, value) => rows.reduce((total, row) => total + value(ro
 
 /** @param {string} base64 */
 export const bytesOf = (base64) => Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
+
+/**
+ * Stops after more than `most` bytes. Some SDKs send zlib under the name gzip.
+ * @param {Uint8Array<ArrayBuffer>} bytes @param {number} most
+ */
+export async function unpacked(bytes, most) {
+  const format = bytes[0] === 0x1f && bytes[1] === 0x8b ? "gzip" : "deflate";
+  const reader = new Blob([bytes]).stream().pipeThrough(new DecompressionStream(format)).getReader();
+  const parts = [];
+  for (let size = 0; size <= most; ) {
+    const { value } = await reader.read();
+    if (!value) break;
+    parts.push(value);
+    size += value.length;
+  }
+  return new Uint8Array(await new Blob(parts).arrayBuffer());
+}
 
 /** Undefined if the bytes are not UTF-8. @param {Uint8Array} bytes */
 export function textOf(bytes, truncated = false) {

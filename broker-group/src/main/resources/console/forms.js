@@ -1,7 +1,7 @@
 // Fields, and the dialog through which every change goes.
 import { html, render } from "./lib/lit-html.js";
 import { newMessageId, reason, refresh, session } from "./api.js";
-import { alert, button } from "./parts.js";
+import { alert, button, only } from "./parts.js";
 
 const NOTICE_MILLIS = 5_000;
 
@@ -52,23 +52,29 @@ export const onSubmit = (submit) => (/** @type {Event & { target: HTMLFormElemen
 /**
  * Stays open, with the reason, if the change fails.
  * @param {string} title @param {unknown} content @param {string} verb
- * @param {(fields: Fields, id: string) => Promise<string | void>} submit may return a notice. It gets the same id
+ * @param {(fields: Fields, id: string, closed: AbortSignal) => Promise<string | void>} submit may return a notice. It gets the same id
  *   whenever the fields are the same, so that the broker recognizes a repeat, and takes an edit for a new request
+ * @param {boolean} stops whether `submit` ends when the dialog closes. A change that is on its way cannot be cancelled
  */
-export function dialog(title, content, verb, submit) {
+export function dialog(title, content, verb, submit, stops = false) {
   const element = document.body.appendChild(document.createElement("dialog"));
   element.ariaLabel = title;
-  element.onclose = () => element.remove();
+  const closing = new AbortController();
+  element.onclose = () => {
+    closing.abort();
+    element.remove();
+  };
   /** @type {Record<string, string>} */
   const ids = {};
   const run = async (/** @type {Fields} */ fields) => {
     draw("", true);
     try {
-      notify((await submit(fields, (ids[JSON.stringify(fields)] ??= newMessageId()))) ?? "");
+      notify((await submit(fields, (ids[JSON.stringify(fields)] ??= newMessageId()), closing.signal)) ?? "");
       element.close();
       refresh();
     } catch (failure) {
-      draw(reason(failure), false);
+      if (element.open) draw(reason(failure), false);
+      else notify(stops ? "Cancelled" : reason(failure));
     }
   };
   /** @type {(error: string, busy: boolean) => unknown} */
@@ -77,8 +83,12 @@ export function dialog(title, content, verb, submit) {
       html`<form @submit=${onSubmit(run)}>
         <h2>${title}</h2>
         ${content} ${alert(error)}
+        ${only(busy && !stops, html`<p class="quiet">The request is on its way, and cannot be cancelled.</p>`)}
         <div class="row">
-          <span class="grow"></span>${button("Cancel", () => element.close())}<button class="primary" ?disabled=${busy}>
+          <span class="grow"></span>${button(busy && !stops ? "Close" : "Cancel", () => element.close())}<button
+            class="primary"
+            ?disabled=${busy}
+          >
             ${verb}
           </button>
         </div>

@@ -5,6 +5,7 @@ import { count } from "./format.js";
 import { notify } from "./forms.js";
 import { alert, badge, button, only, sentence } from "./parts.js";
 
+const CLEAN_RESULTS = 2;
 const LOST =
   "The broker does not know this job, so it may have restarted. These are the last known numbers. A repeat within ten minutes sends no second copies.";
 
@@ -25,7 +26,23 @@ export async function loadJobs() {
 /** A page loads its rows again when one more job has ended. */
 export const endedJobs = () => jobs.filter((job) => job.state === "ENDED").map((job) => job.id);
 
-export const jobCards = () => [...lost, ...jobs].map(jobCard);
+/** Results that need no attention give way to newer ones. */
+export function jobCards() {
+  const isClean = (/** @type {Job} */ job) => job.state === "ENDED" && !job.error && !job.left && !job.gone;
+  const older = jobs.filter(isClean).slice(0, -CLEAN_RESULTS);
+  const ended = jobs.filter((job) => job.state === "ENDED");
+  const dismissAll = async () => {
+    for (const { id } of ended) await call("dismiss-job", { id }).catch((failure) => notify(reason(failure)));
+    refresh();
+  };
+  return [
+    [...lost, ...jobs].filter((job) => !older.includes(job)).map(jobCard),
+    only(
+      session.mayChange && ended.length > CLEAN_RESULTS,
+      html`<p>${button(`Dismiss all ${ended.length} results`, dismissAll)}</p>`,
+    ),
+  ];
+}
 
 /** @param {Job} job */
 function jobCard(job) {
@@ -56,7 +73,8 @@ function jobCard(job) {
 }
 
 /** @param {Job} job */
-function verdict({ state, left, error }) {
+function verdict({ state, left, gone, error }) {
   if (state !== "ENDED") return badge("quiet", state.toLowerCase());
-  return error ? badge("bad", "incomplete") : left ? badge("warn", "stopped") : badge("good", "finished");
+  if (error) return badge("bad", "incomplete");
+  return left ? badge("warn", "stopped") : gone ? badge("warn", "not all found") : badge("good", "finished");
 }

@@ -2,12 +2,13 @@
 import { html } from "./lib/lit-html.js";
 
 import { session } from "./api.js";
-import { DEAD_LETTERS, words } from "./format.js";
+import { DEAD_LETTERS, timeWithZone, words } from "./format.js";
 
 const MAX_FINDINGS = 20;
 const OF_GROUPS = [
   "NO_CONSUMER",
   "CONSUMER_STUCK",
+  "DELIVERIES_FAIL",
   "FILTER_MATCHES_NOTHING",
   "MESSAGE_GROUP_LOCKED",
   "WRONG_GROUP_KIND",
@@ -104,6 +105,9 @@ function command(text) {
   }
   return html`<code>${text}</code>`;
 }
+
+/** The time that the broker has understood, if the operator has typed one. @param {number} millis */
+export const understood = (millis) => only(millis, html`<p>The time is <b>${timeWithZone(millis)}</b>.</p>`);
 
 /** In place of a preview. @param {string} worst @param {string} [why] */
 export const uncounted = (worst, why) => alert(`${worst} The broker could not count them: ${why}`);

@@ -45,6 +45,7 @@ interface Backlog {
   topic: string;
   lag: number;
   inFlight: number;
+  retrying: number;
   lagMillis: number;
   consumedPerSecond: number;
   members: number;
@@ -236,6 +237,7 @@ interface Answers {
     mayTransfer: boolean;
     mayCreateTopic: boolean;
     mayCreateGroup: boolean;
+    mayDefine: boolean;
     maySend: boolean;
   };
   activity: Lists;
@@ -254,9 +256,13 @@ interface Answers {
   "preview-delete-topic": Preview<TopicLoss>;
   "preview-reset": Preview<{ repeatedMessages: number; skippedMessages: number; unreachableGroups: string[] }> & {
     offsets: Record<string, number>;
+    timeMillis: number;
     unreachableGroups: string[];
   };
-  "preview-purge": TopicLoss;
+  "preview-purge": { effect: TopicLoss; timeMillis: number };
+  "create-topic": { isNew: boolean };
+  "create-group": { isNew: boolean };
+  "set-quota": { subjectExists: boolean };
   processes: OfBrokers<Process>;
   connections: OfBrokers<{ connections: Connection[]; total: number }>;
   audit: OfBrokers<{ lines: string[]; gaps: string[] }>;
@@ -296,7 +302,7 @@ interface Answers {
     standings: { consumerGroup: string; state: string; reason: string }[];
     notes: string[];
   };
-  search: { topic: string; position?: object; fromMillis: number; toMillis: number };
+  search: { topic: string; key: string; messageId: string; position?: object; fromMillis: number; toMillis: number };
   access: { users: AccessUser[]; quotas: { subject: string }[] };
   quotas: { rows: QuotaUse[]; silent: string[] };
   definitions: { lines: string[]; warnings: string[] };

@@ -143,7 +143,7 @@ const createUser = () =>
     "Create user",
     [field("Access key", "name"), choice("Type", "type", ["normal", "super"])],
     "Create",
-    ({ name, type }) => ({ createUser: { name, superUser: type === "super" } }),
+    ({ name, type }) => ({ createUser: { name: name.trim(), superUser: type === "super" } }),
   );
 
 /** @param {string} user */
@@ -211,5 +211,8 @@ const setQuota = () =>
       field("Limit", "limit", "", "such as 10MiB or 500; rates are per second; unlimited removes it"),
     ],
     "Set",
-    (fields) => call("set-quota", fields).then(() => {}),
+    async (fields) =>
+      (await ask("set-quota", fields)).subjectExists
+        ? ""
+        : `The quota is set, but ${fields.subject.trim()} does not exist. Check its spelling.`,
   );

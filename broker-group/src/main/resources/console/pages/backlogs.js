@@ -8,7 +8,7 @@ const withoutTopic = () => (session.isSuper ? "unused" : "unused, or its topics 
 
 /** @param {Backlog} row */
 export function trend({ topic, trend, catchUpMillis }) {
-  if (!topic) return badge("quiet", withoutTopic());
+  if (!topic && trend !== "PAUSED") return badge("quiet", withoutTopic());
   if (trend === "CATCHING_UP") return badge("quiet", `catches up in ${age(Math.max(1_000, catchUpMillis))}`);
   if (trend === "CAUGHT_UP") return badge("good", "caught up");
   return ["FALLING_BEHIND", "PAUSED"].includes(trend) ? badge("warn", words(trend)) : badge("quiet", "behind");
@@ -27,12 +27,13 @@ export function backlogTable(activity, rows, empty) {
     { head: "Topic", value: (row) => row.topic, show: (row) => row.topic && topicLink(row.topic) },
     {
       head: "State",
-      value: (row) => causes(row).join() || (row.topic ? words(row.trend) : withoutTopic()),
+      value: (row) => causes(row).join() || (row.topic || row.trend === "PAUSED" ? words(row.trend) : withoutTopic()),
       show: (row) => (causes(row).length ? causes(row).map((cause) => badge("warn", cause)) : trend(row)),
     },
     { head: "Lag", value: (row) => row.lag },
     { head: "Oldest", value: (row) => row.lagMillis, show: (row) => age(row.lagMillis) },
-    { head: "In flight", value: (row) => row.inFlight },
+    { head: "In flight", value: (row) => row.inFlight - row.retrying },
+    { head: "Retrying", value: (row) => row.retrying },
     { head: "Stored/s", value: (row) => row.minuteStoredPerSecond },
     { head: "Consumed/s", value: (row) => row.minuteConsumedPerSecond },
     { head: "Members", value: (row) => row.members },

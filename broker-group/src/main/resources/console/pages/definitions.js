@@ -1,6 +1,6 @@
 // Topics, consumer groups, users, rules and quotas as a file.
 import { html } from "../lib/lit-html.js";
-import { ask, call, reason, redraw } from "../api.js";
+import { ask, call, reason, redraw, session } from "../api.js";
 import { download } from "../export.js";
 import { amount } from "../format.js";
 import { action, notify } from "../forms.js";
@@ -111,7 +111,7 @@ export function definitions() {
       alert(only(conflicts.length, "Nothing can be applied until the conflicts are resolved.")),
       table("definitions", [...conflicts, ...skipped, ...changes], "The cluster matches the file.", COLUMNS),
       only(
-        changes.length && !conflicts.length,
+        changes.length && !conflicts.length && session.mayDefine,
         html`<p>
           ${action(`Apply ${amount(changes.length, "change")}`, () => run(() => apply(seen)), "primary", !busy)}
         </p>`,

@@ -151,7 +151,7 @@ const queueTable = (queues) =>
     { head: "Topic", value: (row) => row.topic, show: (row) => topicLink(row.topic) },
     { head: "Queue", value: (row) => row.queue },
     { head: "Lag", value: (row) => row.lag },
-    { head: "In flight", value: (row) => row.leased },
+    { head: "In flight or retrying", value: (row) => row.leased },
     { head: "Blocked", value: (row) => row.blocked },
     { head: "Filtered out", value: (row) => row.skipped + row.unclaimed },
     {
@@ -185,8 +185,13 @@ export function createGroup() {
     ],
     "Create",
     async (fields) => {
-      await call("create-group", { ...fields, fifo: fields.order === "FIFO", fromLatest: fields.from === "latest" });
+      const { isNew } = await ask("create-group", {
+        ...fields,
+        fifo: fields.order === "FIFO",
+        fromLatest: fields.from === "latest",
+      });
       location.hash = address("group", { group: fields.group.trim() });
+      return isNew ? "" : "The group existed already. Nothing was changed.";
     },
   );
 }

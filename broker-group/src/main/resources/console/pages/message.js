@@ -12,9 +12,9 @@ import {
   letterReason,
   reasonWords,
   size,
-  sum,
   textOf,
   time,
+  unpacked,
   words,
 } from "../format.js";
 import { action, dialog } from "../forms.js";
@@ -34,11 +34,13 @@ import {
   sentence,
   topicLink,
 } from "../parts.js";
+import { endedJobs } from "../jobs.js";
 import { table } from "../table.js";
 import { decisions, findPending, waitsFor } from "./pending.js";
 import { letterVerbs, onLetters } from "./letters.js";
 
 const SHOWN_BYTES = 256 << 10;
+const GONE = "This dead letter is gone. It was redelivered, discarded or deleted.";
 
 /** @type {Page} */
 export function message(params) {
@@ -47,7 +49,14 @@ export function message(params) {
   let loaded;
   /** @type {string | undefined} */
   let chosenForm;
+  let knownJobs = endedJobs().join();
   return async () => {
+    // A job may have redelivered or discarded this dead letter.
+    if (topic.startsWith(DEAD_LETTERS) && knownJobs !== endedJobs().join()) {
+      loaded = await read(params).catch(() => undefined);
+      if (!loaded) return () => [heading("Dead letter"), html`<p class="empty">${GONE}</p>`];
+      knownJobs = endedJobs().join();
+    }
     const { found, baseline, forms, truncated } = (loaded ??= await read(params));
     const [{ events, standings, notes }, may, verbs] = await Promise.all([
       ask("explain", { found: { ...found, message: undefined } }),
@@ -127,7 +136,9 @@ async function findStored({ topic, queue, offset }) {
   const search = await ask("search", { topic, queue, offset });
   const [found] = (await ask("find", { search: { ...search, max: 1 } })).messages;
   if (String(found?.offset) !== offset)
-    throw new Error("There is no message at this offset. Retention may have deleted it.");
+    throw new Error(
+      topic.startsWith(DEAD_LETTERS) ? GONE : "There is no message at this offset. Retention may have deleted it.",
+    );
   return found;
 }
 
@@ -137,7 +148,7 @@ async function read(params) {
   const baseline = topic.startsWith(DEAD_LETTERS) ? await ask("baseline", { topic }) : undefined;
   const found = await (params.pending ? findPending(params) : findStored(params));
   const stored = bytesOf(found.message.body);
-  const whole = found.message.gzip ? await unzipped(stored).catch(() => stored) : stored;
+  const whole = found.message.gzip ? await unpacked(stored, SHOWN_BYTES).catch(() => stored) : stored;
   const truncated = whole.length > SHOWN_BYTES;
   const bytes = whole.subarray(0, SHOWN_BYTES);
   const text = textOf(bytes, truncated);
@@ -149,19 +160,6 @@ async function read(params) {
       ([, form]) => form !== undefined,
     ),
   };
-}
-
-/** Stops after the part that is shown. @param {Uint8Array<ArrayBuffer>} bytes */
-async function unzipped(bytes) {
-  const reader = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip")).getReader();
-  const parts = [];
-  for (
-    let next = await reader.read();
-    next.value && sum(parts, (part) => part.length) <= SHOWN_BYTES;
-    next = await reader.read()
-  )
-    parts.push(next.value);
-  return new Uint8Array(await new Blob(parts).arrayBuffer());
 }
 
 /** @param {Found} found */
@@ -181,7 +179,7 @@ function facts(found) {
     Keys: message.keys.join(" "),
     Tag: message.tag,
     "Message group": message.messageGroup,
-    Size: size(bodyBytes),
+    Size: size(bodyBytes) + (message.gzip ? ", compressed" : ""),
   };
   return html`<dl class="facts">
     ${Object.entries(own).map(([name, value]) =>

@@ -1,6 +1,6 @@
 // Search and live tail, also of dead letters and pending messages.
 import { html } from "../lib/lit-html.js";
-import { ask, reason, redraw, refresh, session } from "../api.js";
+import { ask, isRefused, reason, redraw, refresh, session } from "../api.js";
 import { exportAll, exportRows } from "../export.js";
 import {
   DEAD_LETTERS,
@@ -17,7 +17,7 @@ import {
 } from "../format.js";
 import { checkBox, choice, dialog, field, onSubmit } from "../forms.js";
 import { address, alert, button, card, heading, messageLink, only } from "../parts.js";
-import { filtered, table } from "../table.js";
+import { filtered, selection, table } from "../table.js";
 import { later } from "../later.js";
 import { endedJobs } from "../jobs.js";
 import { decisions, pendingLink, waitsFor } from "./pending.js";
@@ -26,7 +26,14 @@ import { letterVerbs, onAllLetters, onLetters } from "./letters.js";
 const PAGE = 50;
 const MAX_SHOWN = 1_000;
 const PREVIEW_BYTES = 200;
-const QUOTES = "In Properties, a text needs single quotes: region = 'eu'. Without them, eu names another property.";
+const QUOTES =
+  "In Properties, a text needs single quotes: region = 'eu'. Without them, or in double quotes, eu names another property.";
+const FILTER = `The filter sees only the rows that are loaded, and the first ${PREVIEW_BYTES} bytes of a body. The form above searches everything.`;
+const PAUSED = "The live tail waits until you resume the updates.";
+const RECREATED = "The topic was deleted and created again. These are the messages of the new one.";
+
+/** No message is stored later, so a search from here begins at the end of each queue. */
+const END_MILLIS = Date.parse("2200-01-01");
 
 /** Each takes up to a second. Then the operator decides whether to go on. */
 const CALLS_PER_SEARCH = 10;
@@ -66,18 +73,58 @@ export function messages(params) {
   let pages = [];
   let knownJobs = endedJobs();
   let busy = false;
+  /** Where the live tail of a search continues, and in which topic of that name. @type {{ position?: object, baseline: Baseline } | undefined} */
+  let tailing;
+  let note = "";
+  let hasPending = false;
+  let continued = false;
+
+  /** It is read again at each refresh, because its messages leave by themselves. */
+  const isFirstPendingPage = () => Boolean(params.pending && last) && !continued;
+
+  /** Shows the matches that are stored from now on, whatever the times of the form say. @param {Answers["search"]} request */
+  async function follow(request) {
+    const { topic } = request;
+    if (!tailing) {
+      const baseline = await ask("baseline", { topic });
+      const { position } = await ask("find", {
+        search: { topic, queue: params.queue?.trim() || undefined, fromMillis: END_MILLIS, toMillis: END_MILLIS },
+      });
+      [tailing, rows, searched] = [{ position, baseline }, [], 0];
+    }
+    for (let calls = 0; calls < CALLS_PER_SEARCH && tailing; calls++) {
+      const from = tailing;
+      const find = (/** @type {typeof from} */ at) =>
+        ask("find", { search: { ...request, ...at, fromMillis: 0, toMillis: 0, max: MAX_SHOWN } });
+      last = await find(from).catch(async (failure) => {
+        // If only the baseline is at fault, the topic is newer than it.
+        if (!isRefused(failure)) throw failure;
+        const again = { position: undefined, baseline: await ask("baseline", { topic }) };
+        const found = await find(again);
+        [from.baseline, rows, note] = [again.baseline, [], RECREATED];
+        return found;
+      });
+      [from.position, baseline] = [last.position, from.baseline];
+      rows = [...rows, ...last.messages].slice(-MAX_SHOWN);
+      searched += last.read + last.ruledOut;
+      if (last.complete) break;
+    }
+  }
 
   async function search() {
     verbs = await letterVerbs(params.topic.trim());
     if (params.pending)
       mayDecide = session.mayChange && (await ask("topic-rights", { topic: params.topic.trim() })).send;
     const request = { ...(resolved ??= await ask("search", params)), maxBodyBytes: PREVIEW_BYTES, backward: browses };
+    if (tail && !browses) return follow(request);
     const isNew = verbs.length && (browses || !last);
     const before = isNew ? await ask("baseline", { topic: request.topic }) : baseline;
-    let position = browses ? pages.at(-1) : (last?.position ?? request.position);
-    let shown = browses ? [] : rows;
+    const isAgain = browses || isFirstPendingPage();
+    let position = browses ? pages.at(-1) : isAgain ? request.position : (last?.position ?? request.position);
+    let shown = isAgain ? [] : rows;
+    if (isAgain) searched = 0;
     for (let calls = 0, found = 0; calls < CALLS_PER_SEARCH && found < PAGE; calls++) {
-      last = await ask("find", { search: { ...request, position, max: PAGE - found } });
+      last = await ask("find", { search: { ...request, ...(tail && { toMillis: 0 }), position, max: PAGE - found } });
       rows = shown = [...shown, ...last.messages].slice(-MAX_SHOWN);
       baseline = before;
       position = last.position;
@@ -86,20 +133,27 @@ export function messages(params) {
       if (last.complete) break;
       redraw();
     }
+    hasPending =
+      !rows.length && !params.pending && Boolean(request.key || request.messageId) && (await findsPending(request));
   }
 
   const more = () => {
     wanted = true;
     refresh();
   };
+  const searchOn = () => {
+    continued = true;
+    more();
+  };
   const toggleTail = () => {
-    tail = !tail;
-    pages = [];
+    [tail, tailing, pages, note] = [!tail, undefined, [], ""];
+    wanted = tail;
     refresh();
   };
   const restart = () => {
     if (busy) return;
-    [rows, last, resolved, searched, pages] = [[], undefined, undefined, 0, []];
+    continued = false;
+    [rows, last, resolved, searched, pages, tailing] = [[], undefined, undefined, 0, [], undefined];
     more();
   };
   const turn = (/** @type {typeof pages} */ next) => {
@@ -116,7 +170,7 @@ export function messages(params) {
         ${count(searched)}${last?.complete ? "" : left ? ` of ${count(searched + left)}` : ", and there are more"}</span
       >
       ${only(left, html`<progress max=${searched + left} value=${searched}></progress>`)}
-      ${only(!last?.complete && !busy, button("Search on", more))}`;
+      ${only(!last?.complete && !busy, button("Search on", searchOn))}`;
   const columns = () => messageColumns(rows, mayDecide, restart);
   /** @type {Checking<Found>} */
   const checking = {
@@ -136,14 +190,23 @@ export function messages(params) {
         )}
         ${verbs.map((verb) => onAllLetters(verb, params.topic))}
       </div>`,
+      hint(note),
+      hint(only(tail && session.paused, PAUSED)),
+      hint(only(selection("messages").filter, FILTER)),
       table(
         "messages",
         tail && !browses ? rows.toReversed() : rows,
-        "No message was found.",
+        tail && !browses ? "No match has been stored since the live tail began." : "No message was found.",
         columns(),
         verbs.length ? checking : undefined,
       ),
-      only(params.sql && !rows.length && !busy, html`<p class="quiet">${QUOTES}</p>`),
+      hint(only(params.sql && !rows.length && !busy, QUOTES)),
+      hint(
+        only(
+          hasPending,
+          html`A <a href=${address("messages", { ...params, pending: "yes" })}>pending message</a> matches this search.`,
+        ),
+      ),
     );
   let error = "";
   names.update();
@@ -157,6 +220,7 @@ export function messages(params) {
     ),
     card("", form(params, names.value?.rows.map((row) => row.counts.topic) ?? [], restart, suggest)),
     alert(error),
+    hint(only(error && params.sql?.includes('"'), QUOTES)),
     last
       ? results()
       : only(
@@ -172,7 +236,7 @@ export function messages(params) {
       [rows, last, searched, wanted] = [[], undefined, 0, true];
     }
     // The page does not wait for a search, so that it shows the progress.
-    if ((wanted || tail) && !busy) {
+    if ((wanted || tail || isFirstPendingPage()) && !busy) {
       [wanted, busy] = [false, true];
       search()
         .then(() => "", reason)
@@ -185,6 +249,16 @@ export function messages(params) {
     return view;
   };
 }
+
+/** @param {unknown} text */
+const hint = (text) => only(text, html`<p class="quiet">${text}</p>`);
+
+/** False if the user may not see pending messages. @param {Answers["search"]} request */
+const findsPending = (request) =>
+  ask("find", { search: { ...request, pending: true, position: undefined, max: 1 } }).then(
+    ({ messages }) => messages.length > 0,
+    () => false,
+  );
 
 /** @param {Fields} params @param {string[]} topics @param {() => void} restart @param {(event: { target: HTMLInputElement }) => void} suggest */
 function form(params, topics, restart, suggest) {
@@ -282,7 +356,10 @@ function offerExport(search, rows, shown, hasAll) {
       choice("Format", "format", ["CSV", "JSON lines"]),
     ],
     "Export",
-    ({ scope, format }) =>
-      scope === all ? exportAll(search, format === "CSV") : exportRows(search, rows, shown, format === "CSV"),
+    ({ scope, format }, _, stop) =>
+      scope === all
+        ? exportAll(search, format === "CSV", stop)
+        : exportRows(search, rows, shown, format === "CSV", stop),
+    true,
   );
 }

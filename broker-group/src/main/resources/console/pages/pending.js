@@ -52,6 +52,7 @@ export function decisions({ topic, message, pending }, changed) {
           async () => {
             await call(name, { topic, id: pending?.heldId });
             changed();
+            return `${subject} ${name === "commit" ? "delivered" : "deleted"}.`;
           },
         ),
       ),

@@ -3,7 +3,7 @@ import { html } from "../lib/lit-html.js";
 import { ask, call } from "../api.js";
 import { amount, count } from "../format.js";
 import { choice, dialog, field } from "../forms.js";
-import { missingGroups, uncounted } from "../parts.js";
+import { missingGroups, uncounted, understood } from "../parts.js";
 
 /** @param {string} group @param {string[]} topics */
 export function reset(group, topics) {
@@ -23,10 +23,15 @@ export function reset(group, topics) {
         ask("group", { group }),
       ]);
       const rows = queues.filter((row) => row.topic === topic);
-      dialog(`Reset ${group} in ${topic}`, [effect(preview), offsetTable(preview.offsets, rows)], "Reset", async () => {
-        await call("reset", { group, topic, baseline, position: { offsets: preview.offsets } });
-        return "The group was reset";
-      });
+      dialog(
+        `Reset ${group} in ${topic}`,
+        [understood(preview.timeMillis), effect(preview), offsetTable(preview.offsets, rows)],
+        "Reset",
+        async () => {
+          await call("reset", { group, topic, baseline, position: { offsets: preview.offsets } });
+          return "The group was reset";
+        },
+      );
     },
   );
 }

@@ -71,8 +71,8 @@ export const connections = () => async () => {
     silentBrokers(brokers),
     figures({
       Connections: count(total),
-      Producers: count(rows.filter((row) => row.produces).length),
-      Consumers: count(rows.filter((row) => row.consumes).length),
+      "Producing connections": count(rows.filter((row) => row.produces).length),
+      "Consuming connections": count(rows.filter((row) => row.consumes).length),
     }),
     only(total > rows.length, alert(`The list has only the oldest ${count(rows.length)}.`)),
     card(
@@ -123,12 +123,12 @@ export const audit = () => async () => {
         { head: "Broker", value: (row) => row.node },
         { head: "User", value: (row) => row.line.user, narrow: true },
         { head: "From", value: (row) => row.line.from },
-        { head: "Call", value: (row) => row.line.call.replace(/^keelmq\.v1\./, "") },
+        { head: "Call", value: (row) => row.line.call.replace(/^keelmq\.v1\./, ""), narrow: true },
         { head: "Result", value: (row) => row.line.result, narrow: true },
         {
           head: "Request",
           value: (row) => row.line.request ?? "",
-          show: ({ line }) => html`<code title=${line.request ?? ""}>${line.request}</code>`,
+          show: ({ line }) => html`<code class="wraps">${line.request}</code>`,
         },
       ]),
     ),

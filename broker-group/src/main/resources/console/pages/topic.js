@@ -16,6 +16,7 @@ import {
   pair,
   sent,
   uncounted,
+  understood,
 } from "../parts.js";
 import { plot } from "../plot.js";
 import { table } from "../table.js";
@@ -137,8 +138,9 @@ export function createTopic() {
     ],
     "Create",
     async (fields) => {
-      await call("create-topic", fields);
+      const { isNew } = await ask("create-topic", fields);
       location.hash = address("topic", { topic: fields.topic.trim() });
+      return isNew ? "" : "The topic existed already. Nothing was changed.";
     },
   );
 }
@@ -192,11 +194,16 @@ function purge(topic) {
   ];
   dialog(`Purge ${topic}`, fields, "Preview", async (given) => {
     const baseline = await ask("baseline", { topic });
-    const effect = await ask("preview-purge", { topic, ...given });
+    const { effect, timeMillis } = await ask("preview-purge", { topic, ...given });
     if (!effect.purged.length) throw new Error("No message is older than that.");
-    dialog(`Purge ${topic}`, [loss({ effect }), html`<p>This cannot be undone.</p>`], "Purge", async (_, id) => {
-      await call("purge", { id, topic, baseline, ranges: effect.purged });
-    });
+    dialog(
+      `Purge ${topic}`,
+      [understood(timeMillis), loss({ effect }), html`<p>This cannot be undone.</p>`],
+      "Purge",
+      async (_, id) => {
+        await call("purge", { id, topic, baseline, ranges: effect.purged });
+      },
+    );
   });
 }
 
@@ -218,6 +225,7 @@ function loss({ effect, unknown }) {
         ${unconsumed}
       </ul>`,
     ),
+    html`<p class="quiet">A dead letter of a deleted message cannot be redelivered, only resent as a copy.</p>`,
     only(!session.isSuper, html`<p class="quiet">Consumer groups that are hidden from you may lose messages too.</p>`),
     missingGroups(effect),
   ];
@@ -237,10 +245,9 @@ function send({ topic, type }) {
         ]}
       </div>`,
       textArea("Properties", "properties", 2, "name=value, one on each line"),
-      only(
-        ["DELAY", "MIXED"].includes(type),
-        field("Delay", "delay", "", "none: it is delivered at once; or for example 10m"),
-      ),
+      ["DELAY", "MIXED"].includes(type)
+        ? field("Delay", "delay", "", "none: it is delivered at once; or for example 10m")
+        : html`<p class="quiet">A delay needs a topic of type delay or mixed.</p>`,
       only(["TRANSACTION", "MIXED"].includes(type), [
         checkBox("Half message", "half"),
         html`<p class="quiet">

@@ -31,6 +31,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -284,7 +285,8 @@ class ConsoleActionsTest {
     String form = "{'group':'audit','topic':'events','zone':'UTC','queue':'0','to':'%s'}";
 
     JsonObject back = anna.ask("preview-reset", form.formatted("2")).getAsJsonObject();
-    JsonObject forward = anna.ask("preview-reset", form.formatted("2200-01-01")).getAsJsonObject();
+    JsonObject forward =
+        anna.ask("preview-reset", form.formatted(Instant.now().plusSeconds(30))).getAsJsonObject();
     anna.ask(
         "reset",
         "{'group':'audit','topic':'events','position':{'offsets':%s}}"

@@ -127,6 +127,14 @@ class ConsoleTest {
     void pagesSayOnlyWhatIsTrue() throws Exception {
       browse(keel.console().toString(), "truth");
     }
+
+    @Test
+    void pagesSayWhatTheyUnderstandAndLeaveOut() throws Exception {
+      try (var producer = keel.client().producer().open()) {
+        failPayments(keel.client(), producer);
+      }
+      browse(keel.console().toString(), "hints");
+    }
   }
 
   /** Leaves dead letters with long ids, keys and tags, and no consumer. */

@@ -137,6 +137,7 @@ public final class Activities {
                 one.getMinuteConsumedPerSecond() + other.getMinuteConsumedPerSecond())
             .setReady(one.getReady() + other.getReady())
             .setInFlight(one.getInFlight() + other.getInFlight())
+            .setRetrying(one.getRetrying() + other.getRetrying())
             .setBlocked(one.getBlocked() + other.getBlocked())
             .setWaiting(one.getWaiting() + other.getWaiting())
             .setExpired(one.getExpired() + other.getExpired())

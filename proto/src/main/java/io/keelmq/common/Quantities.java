@@ -195,6 +195,18 @@ public final class Quantities {
     }
   }
 
+  /**
+   * A {@link #position} up to which messages are skipped or deleted. A time in the future is most
+   * likely a mistyped year or another zone, and would mean all messages.
+   */
+  public static ReadFrom pastPosition(String text, Instant now, ZoneId zone) {
+    ReadFrom to = position(text, now, zone);
+    if (to.getTimeMillis() > now.plusSeconds(60).toEpochMilli()) {
+      throw new Refused(text, "a time in the past, or latest");
+    }
+    return to;
+  }
+
   private static boolean isUnlimited(String text) {
     return text.strip().equalsIgnoreCase("unlimited") || text.strip().equalsIgnoreCase("forever");
   }

@@ -6,6 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
+import java.io.IOException;
 
 /**
  * Sends an {@link ErrorDetail} at the end of a gRPC call, in the trailer {@code keelmq-error-bin},
@@ -61,6 +62,10 @@ public final class StatusDetails {
           default -> Code.OUTCOME_UNKNOWN;
         };
     String text = status.getDescription();
+    if (status.getCause() instanceof IOException broken) {
+      // gRPC's own description is only "io exception".
+      text = "the connection to the broker has failed (" + broken.getMessage() + ")";
+    }
     return ErrorDetail.newBuilder()
         .setCode(code)
         .setMessage(status.getCode() + (text == null ? "" : ": " + text))

@@ -143,6 +143,16 @@ class QuantitiesTest {
     assertThrows(Refused.class, () -> position("9999999999999999999"));
   }
 
+  @Test
+  void refusesToSkipMessagesUpToATimeInTheFuture() {
+    Instant now = Instant.parse("2027-01-31T12:00:00Z");
+
+    assertTrue(Quantities.pastPosition("latest", now, ZoneOffset.UTC).getLatest());
+    assertTrue(Quantities.pastPosition("2027-01-31 12:01", now, ZoneOffset.UTC).hasTimeMillis());
+    assertThrows(
+        Refused.class, () -> Quantities.pastPosition("2027-01-31 13:00", now, ZoneOffset.UTC));
+  }
+
   private static ReadFrom position(String text) {
     return Quantities.position(text, Instant.ofEpochSecond(100), ZoneOffset.UTC);
   }

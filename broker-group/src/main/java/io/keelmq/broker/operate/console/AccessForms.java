@@ -29,7 +29,12 @@ record AccessForms(Supplier<KeelClient> client) {
 
   /** A change without a typed number or list. */
   void change(Arguments given) {
-    apply(given.read("change", ChangeAccessRequest.newBuilder()));
+    ChangeAccessRequest.Builder change = given.read("change", ChangeAccessRequest.newBuilder());
+    if (change.hasCreateUser() && change.getSecret().isBlank()) {
+      throw new HttpRefusal(400, "Secret: a user without one cannot log in.");
+    }
+    // The login strips it too.
+    apply(change.setSecret(change.getSecret().strip()));
   }
 
   /** Returns warnings about rules that mean something other than they seem to. */
@@ -54,7 +59,8 @@ record AccessForms(Supplier<KeelClient> client) {
     return resources.stream().flatMap(resource -> Rights.warning(resource).stream()).toList();
   }
 
-  void setQuota(Arguments given) {
+  /** Returns whether its subject exists. A quota may be set before that is created. */
+  boolean setQuota(Arguments given) {
     QuotaKind kind = given.choice("kind", QuotaKind.class);
     boolean isSize = kind.fieldName().endsWith("_bytes");
     long limit =
@@ -62,6 +68,18 @@ record AccessForms(Supplier<KeelClient> client) {
     var change = ChangeAccessRequest.newBuilder();
     kind.set(change.getPutQuotaBuilder().setSubject(given.text("subject").strip()), limit);
     apply(change);
+    return exists(change.getPutQuota().getSubject());
+  }
+
+  private boolean exists(String subject) {
+    String name = subject.substring(subject.indexOf(':') + 1);
+    if (subject.startsWith(Need.TOPIC)) {
+      return Existence.ofTopic(client.get(), name);
+    }
+    return subject.startsWith(Need.GROUP)
+        ? Existence.ofGroup(client.get(), name)
+        : client.get().admin().access().getUsersList().stream()
+            .anyMatch(user -> user.getName().equals(name));
   }
 
   private void apply(ChangeAccessRequest.Builder change) {

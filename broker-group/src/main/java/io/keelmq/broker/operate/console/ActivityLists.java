@@ -120,7 +120,15 @@ final class ActivityLists {
     Stream<Backlog> unused =
         all.getConsumerGroupsList().stream()
             .filter(group -> !used.contains(group.getConsumerGroup()))
-            .map(group -> Backlog.newBuilder().setConsumerGroup(group.getConsumerGroup()).build());
+            .map(
+                group ->
+                    Backlog.newBuilder()
+                        .setConsumerGroup(group.getConsumerGroup())
+                        .setTrend(
+                            group.getPaused()
+                                ? Backlog.Trend.PAUSED
+                                : Backlog.Trend.TREND_UNSPECIFIED)
+                        .build());
     return lists(
         new Part<>(List.of(), 0, 0),
         chosen(
@@ -178,7 +186,8 @@ final class ActivityLists {
       case "State" -> comparing(this::state);
       case "Lag" -> comparingLong(Backlog::getLag);
       case "Oldest" -> comparingLong(Backlog::getLagMillis);
-      case "In flight" -> comparingLong(Backlog::getInFlight);
+      case "In flight" -> comparingLong(row -> row.getInFlight() - row.getRetrying());
+      case "Retrying" -> comparingLong(Backlog::getRetrying);
       case "Stored/s" -> comparingDouble(Backlog::getMinuteStoredPerSecond);
       case "Consumed/s" -> comparingDouble(Backlog::getMinuteConsumedPerSecond);
       case "Members" -> comparingLong(Backlog::getMembers);
@@ -208,7 +217,8 @@ final class ActivityLists {
   private String state(Backlog row) {
     List<Problem> problems = problems(row);
     if (problems.isEmpty()) {
-      return row.getTopic().isEmpty() ? "unused" : words(row.getTrend());
+      boolean isUnused = row.getTopic().isEmpty() && row.getTrend() != Backlog.Trend.PAUSED;
+      return isUnused ? "unused" : words(row.getTrend());
     }
     return problems.stream().map(problem -> words(problem.getCause())).collect(joining(","));
   }

@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The user of a request. Immutable.
@@ -36,6 +37,9 @@ record Caller(Optional<Account> account, InetAddress address) {
         "mayTransfer", may(Need.cluster(Action.UPDATE)),
         "mayCreateTopic", mayOnSome(Need.TOPIC, Action.CREATE),
         "mayCreateGroup", mayOnSome(Need.GROUP, Action.CREATE),
+        "mayDefine",
+            Stream.of(Action.CREATE, Action.UPDATE)
+                .anyMatch(action -> mayOnSome(Need.TOPIC, action) || mayOnSome(Need.GROUP, action)),
         "maySend", mayOnSome(Need.TOPIC, Action.PUB));
   }
 

@@ -32,7 +32,7 @@ record ConsoleChanges(
     var messages = new MessageCalls(client, wall);
     var access = new AccessForms(client);
     return Map.ofEntries(
-        change("create-topic", topics::create),
+        Map.entry("create-topic", given -> Map.of("isNew", topics.create(given))),
         change("set-lite-expiry", topics::setLiteExpiry),
         change("alter-topic", topics::alter),
         change("delete-topic", topics::delete),
@@ -44,7 +44,7 @@ record ConsoleChanges(
             "finish",
             given ->
                 jobs.start(caller, given.text("id"), new DeadLetterCalls(client).finish(given))),
-        change("create-group", groups::create),
+        Map.entry("create-group", given -> Map.of("isNew", groups.create(given))),
         change("alter-group", groups::alter),
         change("delete-group", groups::delete),
         change("remove-topic", groups::removeTopic),
@@ -63,7 +63,7 @@ record ConsoleChanges(
         change("apply-definitions", new DefinitionCalls(client)::apply),
         change("change-access", access::change),
         Map.entry("set-rule", access::setRule),
-        change("set-quota", access::setQuota),
+        Map.entry("set-quota", given -> Map.of("subjectExists", access.setQuota(given))),
         change(
             "transfer",
             given -> admin(client).transferLeadership(given.text("group"), given.text("node"))));

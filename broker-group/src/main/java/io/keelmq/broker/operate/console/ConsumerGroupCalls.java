@@ -28,7 +28,8 @@ import java.util.stream.Stream;
  * The forms that create, change, reset and delete a consumer group. Thread-safe; the calls block.
  */
 record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
-  void create(Arguments given) {
+  /** Returns whether the group is new. */
+  boolean create(Arguments given) {
     ConsumerGroup.Builder group =
         ConsumerGroup.newBuilder()
             .setConsumerGroup(given.text("group").strip())
@@ -38,7 +39,9 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
             .addAllRetryDelaysMillis(delays(given));
     attempts(given).ifPresent(group::setMaxAttempts);
     binding(given).ifPresent(group::setLite);
+    boolean existed = Existence.ofGroup(client.get(), group.getConsumerGroup());
     ConsoleChanges.admin(client).createConsumerGroup(group.build());
+    return !existed;
   }
 
   void alter(Arguments given) {
@@ -62,7 +65,8 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
   /** Turns the form's target into offsets, and counts what a reset to them repeats and skips. */
   Map<String, Object> previewReset(Arguments given) {
     ReadFrom to =
-        given.required("to", "To", text -> Quantities.position(text, wall.instant(), given.zone()));
+        given.required(
+            "to", "To", text -> Quantities.pastPosition(text, wall.instant(), given.zone()));
     Optional<Integer> only = given.queue();
     TopicDescription topic = client.get().admin().describeTopic(given.text("topic"));
     Map<Integer, Long> atTime =
@@ -89,6 +93,7 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
     var answer =
         new HashMap<>(ConsoleQueries.counted(() -> client.get().inspector().preview(seek.build())));
     answer.put("offsets", offsets);
+    answer.put("timeMillis", to.getTimeMillis());
     answer.put("unreachableGroups", topic.getUnreachableGroupsList());
     return answer;
   }
@@ -153,6 +158,7 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
   }
 
   private static List<Long> delays(Arguments given) {
+    // As in the command line, 0 means the clients' default.
     return given
         .typed(
             "delays",
@@ -161,6 +167,7 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
                 Stream.of(text.split(",", -1))
                     .map(part -> Quantities.durationOrSeconds(part.strip()).toMillis())
                     .toList())
+        .filter(delays -> !delays.equals(List.of(0L)))
         .orElse(List.of());
   }
 }

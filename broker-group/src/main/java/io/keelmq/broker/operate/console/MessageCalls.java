@@ -55,12 +55,12 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
     Message.Builder message =
         Message.newBuilder()
             .setMessageId(given.text("id"))
-            .setTag(given.text("tag"))
-            .setMessageGroup(given.text("messageGroup"))
+            .setTag(given.text("tag").strip())
+            .setMessageGroup(given.text("messageGroup").strip())
             .putAllProperties(
                 given.typed("properties", "Properties", MessageCalls::properties).orElse(Map.of()))
             .setBody(ByteString.copyFromUtf8(given.text("body")));
-    given.typed("key", "Key", key -> key).ifPresent(message::addKeys);
+    given.typed("key", "Key", String::strip).ifPresent(message::addKeys);
     var request =
         SendRequest.newBuilder().setTopic(given.text("topic")).setHalf(given.flag("half"));
     given
@@ -114,7 +114,7 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
       String[] parts = line.split("=", 2);
       if (parts.length < 2
           || parts[0].isBlank()
-          || properties.put(parts[0].strip(), parts[1]) != null) {
+          || properties.put(parts[0].strip(), parts[1].strip()) != null) {
         throw new IllegalArgumentException(
             "\"" + line + "\": expected name=value, and each name once");
       }

@@ -15,7 +15,6 @@ import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.ReadFrom;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicDescription;
-import io.keelmq.v1.TopicLoss;
 import io.keelmq.v1.TopicType;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -71,14 +70,17 @@ record TopicCalls(Supplier<KeelClient> client, InstantSource wall) {
                 .build());
   }
 
-  void create(Arguments given) {
+  /** Returns whether the topic is new. */
+  boolean create(Arguments given) {
     Form form = Form.of(given);
     Topic.Builder topic = Topic.newBuilder().setTopic(given.text("topic").strip());
     topic.setType(given.choice("type", TopicType.class));
     form.queues().ifPresent(topic::setQueues);
     form.retention().map(Duration::toMillis).ifPresent(topic::setRetentionMillis);
     form.bytes().ifPresent(topic::setRetentionBytes);
+    boolean existed = Existence.ofTopic(client.get(), topic.getTopic());
     ConsoleChanges.admin(client).createTopic(topic.build());
+    return !existed;
   }
 
   /** What {@link #alter} would delete. Empty if the form lowers no limit. */
@@ -117,14 +119,18 @@ record TopicCalls(Supplier<KeelClient> client, InstantSource wall) {
   }
 
   /** Turns the form's target into offsets, and counts the messages before them. */
-  TopicLoss previewPurge(Arguments given) {
+  Map<String, Object> previewPurge(Arguments given) {
     ReadFrom to =
         given.required(
-            "to", "Up to", text -> Quantities.position(text, wall.instant(), given.zone()));
+            "to", "Up to", text -> Quantities.pastPosition(text, wall.instant(), given.zone()));
     var change =
         PreviewTopicChangeRequest.newBuilder().setTopic(given.text("topic")).setPurgeTo(to);
     given.queue().ifPresent(change::setQueue);
-    return client.get().inspector().preview(change.build());
+    return Map.of(
+        "effect",
+        client.get().inspector().preview(change.build()),
+        "timeMillis",
+        to.getTimeMillis());
   }
 
   /** Takes the offsets that the preview has shown. */

@@ -25,6 +25,11 @@ final class ConsumerHealth {
    */
   private long progressMillis;
 
+  /** The deliveries that consumers have failed since the last acknowledgement. */
+  private long failures;
+
+  private long firstFailureMillis;
+
   /** Since the last delivery. */
   private long filtered;
 
@@ -54,6 +59,7 @@ final class ConsumerHealth {
       }
       case ACKNOWLEDGED -> {
         acknowledgedMillis = millis;
+        failures = 0;
         progressMillis = millis;
       }
       case FILTERED -> {
@@ -65,7 +71,11 @@ final class ConsumerHealth {
         deadLetters = messages + (millis - deadLetterMillis < DEAD_LETTER_MILLIS ? deadLetters : 0);
         deadLetterMillis = millis;
       }
-      case RETURNED, RELEASED, EXPIRED -> {}
+      case RETURNED -> {
+        firstFailureMillis = failures == 0 ? millis : firstFailureMillis;
+        failures += messages;
+      }
+      case RELEASED, EXPIRED -> {}
     }
   }
 
@@ -99,7 +109,11 @@ final class ConsumerHealth {
           counts.put(Cause.MESSAGE_GROUP_LOCKED, backlog.getBlocked() - moved);
           counts.put(Cause.WAITS_FOR_EARLIER_QUEUE, moved);
         }
-        if (nowMillis - progressMillis > ageMillis) {
+        // A single failure with a long delay says nothing about the consumer.
+        if (failures > 1) {
+          counts.put(
+              Cause.DELIVERIES_FAIL, nowMillis - firstFailureMillis > ageMillis ? failures : 0);
+        } else if (nowMillis - progressMillis > ageMillis) {
           counts.put(Cause.CONSUMER_STUCK, owned);
         }
       }

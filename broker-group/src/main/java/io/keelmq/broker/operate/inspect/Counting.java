@@ -102,6 +102,7 @@ final class Counting {
           .setLag(backlog.getLag() + lag.lag())
           .setReady(backlog.getReady() + counts.unread() + counts.ready())
           .setInFlight(backlog.getInFlight() + counts.leased() + lag.retrying())
+          .setRetrying(backlog.getRetrying() + lag.retrying())
           .setBlocked(backlog.getBlocked() + counts.blocked())
           .setWaiting(backlog.getWaiting() + counts.waiting())
           .setExpired(backlog.getExpired() + lag.expired());
@@ -112,13 +113,14 @@ final class Counting {
         movedUnread += lag.waitsWhole() ? counts.unread() : 0;
       }
       if (counts.leased() > 0) {
-        owned +=
-            state
-                .leased(group.id(), at.topicId(), at.queue(), Optional.empty(), MAX_LEASES)
-                .stream()
-                .filter(batch -> !batch.clientId().isEmpty())
-                .mapToLong(batch -> batch.offsets().size())
-                .sum();
+        for (StateRecords.Batch batch :
+            state.leased(group.id(), at.topicId(), at.queue(), Optional.empty(), MAX_LEASES)) {
+          if (batch.clientId().isEmpty()) {
+            backlog.setRetrying(backlog.getRetrying() + batch.offsets().size());
+          } else {
+            owned += batch.offsets().size();
+          }
+        }
       }
       oldestMillis = Math.min(oldestMillis, lag.oldestRetryMillis().orElse(Long.MAX_VALUE));
       if (lag.lag() > 0) {

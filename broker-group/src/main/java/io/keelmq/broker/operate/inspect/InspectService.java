@@ -6,6 +6,7 @@ import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.read.RunRecords;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
+import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.serve.rpc.RequestChecks;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
@@ -58,14 +59,26 @@ final class InspectService extends InspectGrpc.InspectImplBase {
 
   @Override
   public void getActivity(GetActivityRequest request, StreamObserver<Activity> caller) {
-    serve(
-        InspectGrpc.getGetActivityMethod(),
-        request,
-        request.getTopic().isEmpty() || request.getConsumerGroup().isEmpty()
-            ? Optional.empty()
-            : RpcError.badArgument("expected a topic or a consumer group, found both"),
-        caller,
-        isLate -> group.activity(request));
+    Observers.calm(caller);
+    if (!request.getTopic().isEmpty() && !request.getConsumerGroup().isEmpty()) {
+      caller.onError(
+          context.refuse(RpcError.invalid("expected a topic or a consumer group, found both")));
+    } else if (request.getOnlyOwnSamples()) {
+      Consumer<RpcError> refuse = why -> caller.onError(context.refuse(why));
+      context.atReadPoint(
+          () -> Observers.respond(caller, group.withSamples(Activity.newBuilder(), request)),
+          refuse);
+    } else {
+      AtLeader<Activity> own =
+          context.atReadPoint(done -> queue(isLate -> group.activity(request), done));
+      AtLeader<Activity> whole =
+          own.then(
+              activity ->
+                  done ->
+                      EarlierSamples.addTo(activity, request, context)
+                          .thenAccept(all -> done.accept(new Answer.Final<>(all))));
+      LeaderCall.start(context, InspectGrpc.getGetActivityMethod(), request, whole, caller);
+    }
   }
 
   @Override

@@ -226,6 +226,11 @@ final class ReplicaInspection {
       return activity.setContinued(true).build();
     }
     addPullingMembers(activity);
+    return withSamples(activity, request);
+  }
+
+  /** Adds the part of the last hour that this process has seen. */
+  Activity withSamples(Activity.Builder activity, GetActivityRequest request) {
     if (request.getWithSamples()) {
       activityHistory.addTo(activity);
     }

@@ -46,6 +46,19 @@ class ConsumerHealthTest {
   }
 
   @Test
+  void consumerThatFailsEveryDeliveryHasOneLastingProblem() {
+    for (long millis = 10_000; millis < 20_000; millis += 500) {
+      health.saw(Effect.Step.DELIVERED, 1, millis);
+      health.saw(Effect.Step.RETURNED, 1, millis);
+      assertEquals(millis > 11_000 ? List.of(Cause.DELIVERIES_FAIL) : List.of(), causes(millis));
+    }
+    assertEquals(List.of(Cause.DELIVERIES_FAIL), causes(600_000));
+
+    health.saw(Effect.Step.ACKNOWLEDGED, 1, 600_000);
+    assertEquals(List.of(), causes(600_100));
+  }
+
+  @Test
   void filterThatHasMatchedIsSuspectOnlyIfItKeepsMissing() {
     health.saw(Effect.Step.DELIVERED, 99, 1_000);
     health.saw(Effect.Step.FILTERED, 1, 1_000);

@@ -62,6 +62,7 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     NOT_TOLD,
     NO_CONSUMER,
     CONSUMER_STUCK,
+    DELIVERIES_FAIL,
     FILTER_MATCHES_NOTHING,
     MESSAGE_GROUP_LOCKED,
     WRONG_GROUP_KIND,

@@ -113,6 +113,15 @@ final class FlowExamination {
           Advice.of(
               "is stuck: it holds " + messages + " and acknowledges none",
               "check the logs and threads of the members in " + show);
+      case DELIVERIES_FAIL ->
+          Advice.of(
+              "has failed the last %d deliveries of %s, and acknowledged none"
+                  .formatted(count, problem.getTopic()),
+              "look for the listener's errors in the logs of the members in "
+                  + show
+                  + "; `keelmq group pause "
+                  + group
+                  + "` saves the remaining attempts");
       case FILTER_MATCHES_NOTHING ->
           Advice.of(
               "has filters that matched none of the last " + messages,

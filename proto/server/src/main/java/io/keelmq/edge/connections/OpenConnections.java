@@ -34,8 +34,13 @@ public final class OpenConnections {
       this.known = known;
     }
 
-    public void called(String user, Use use) {
+    /** A further request on an open stream counts as a call. */
+    public void requested() {
       calledMillis = wall.millis();
+    }
+
+    public void called(String user, Use use) {
+      requested();
       OpenConnection before = known;
       boolean produces = before.getProduces() || use == Use.PRODUCES;
       boolean consumes = before.getConsumes() || use == Use.CONSUMES;

@@ -12,6 +12,7 @@ import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.keelmq.access.Need;
 import io.keelmq.access.SenderMark;
 import io.keelmq.common.BrokerGroupHeader;
+import io.keelmq.edge.connections.OpenConnections;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.NameScope;
 import io.keelmq.rocketmq.Sdk;
@@ -54,6 +55,7 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
   private final Optional<String> group;
   private final EventLoop loop;
   private final CallQuotas quotas;
+  private final Optional<OpenConnections.Entry> listed;
   private final Context context;
   private final GuardedResponses<Q, R> responses;
   private final Set<Need> openedWith = new HashSet<>();
@@ -94,6 +96,7 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
     this.sdk = AccessRules.isOfSdk(claim.method()) ? Caller.of(call, headers) : Caller.UNKNOWN;
     this.group = Optional.ofNullable(headers.get(BrokerGroupHeader.KEY));
     this.loop = connection.eventLoop();
+    this.listed = Optional.ofNullable(guard.security.connections().find(connection));
     this.quotas =
         new CallQuotas(
             guard.security.quotas(),
@@ -128,6 +131,7 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
 
   @Override
   public void onMessage(Q request) {
+    listed.ifPresent(OpenConnections.Entry::requested);
     inOrder(() -> check(withSender(withoutForbiddenChecks(request))));
   }
 

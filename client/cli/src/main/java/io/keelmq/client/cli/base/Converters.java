@@ -105,6 +105,15 @@ public final class Converters {
             typed -> Quantities.position(typed, clock.instant(), ZoneId.systemDefault())));
   }
 
+  /** The target of a reset or purge, as {@link Quantities#pastPosition} parses it. */
+  public static StartAt.Fixed target(String option, String text, InstantSource clock) {
+    return new StartAt.Fixed(
+        parse(
+            option,
+            text,
+            typed -> Quantities.pastPosition(typed, clock.instant(), ZoneId.systemDefault())));
+  }
+
   /** The parsed time with its zone, for output. */
   public static String describe(Instant time) {
     return Times.text(time, ZoneId.systemDefault());

@@ -385,7 +385,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
 
     @Override
     protected void run() {
-      StartAt place = Converters.startAt("--to", to, console().clock());
+      StartAt place = Converters.target("--to", to, console().clock());
       Admin admin = admin().withBaseline(confirmation.baseline(cluster(), topic.name));
       var targets = new TreeMap<Integer, StartAt>();
       queues.forEach(queue -> targets.put(queue, place));

@@ -1,7 +1,6 @@
 package io.keelmq.client.cli.topics;
 
 import io.keelmq.client.Admin;
-import io.keelmq.client.StartAt;
 import io.keelmq.client.bulk.BulkRun;
 import io.keelmq.client.bulk.Cleaning;
 import io.keelmq.client.bulk.Selection;
@@ -155,7 +154,7 @@ final class TopicSpace {
 
     @Override
     protected void run() {
-      var place = (StartAt.Fixed) Converters.startAt("--to", to, console().clock());
+      var place = Converters.target("--to", to, console().clock());
       var change = PreviewTopicChangeRequest.newBuilder().setTopic(name).setPurgeTo(place.from());
       if (queue != null) {
         change.setQueue(queue);

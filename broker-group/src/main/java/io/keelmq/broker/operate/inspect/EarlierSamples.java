@@ -1,0 +1,72 @@
+package io.keelmq.broker.operate.inspect;
+
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.v1.Activity;
+import io.keelmq.v1.ActivitySample;
+import io.keelmq.v1.GetActivityRequest;
+import io.keelmq.v1.InspectGrpc;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Completes the last hour of a leader that has restarted in it, with the samples of the other
+ * replicas. Stateless.
+ */
+final class EarlierSamples {
+  /** A series that spans this time lacks nothing that a plot would show. */
+  private static final long WHOLE_MILLIS = TimeUnit.MINUTES.toMillis(59);
+
+  private static final long CALL_MILLIS = 300;
+
+  private EarlierSamples() {}
+
+  /** Never fails: a replica that does not answer adds nothing. */
+  static CompletableFuture<Activity> addTo(
+      Activity own, GetActivityRequest request, ServerContext context) {
+    CompletableFuture<Activity> all = CompletableFuture.completedFuture(own);
+    if (!isShort(own.getSamplesList()) && !isShort(own.getHistoryList())) {
+      return all;
+    }
+    GetActivityRequest question = request.toBuilder().setOnlyOwnSamples(true).build();
+    for (var member : context.groups().members(context.group())) {
+      all =
+          all.thenCombine(
+              context
+                  .groups()
+                  .peers()
+                  .call(
+                      context.group(),
+                      member.toString(),
+                      InspectGrpc.getGetActivityMethod(),
+                      question,
+                      CALL_MILLIS)
+                  .exceptionally(failure -> Activity.getDefaultInstance()),
+              EarlierSamples::merge);
+    }
+    return all;
+  }
+
+  private static boolean isShort(List<ActivitySample> series) {
+    return !series.isEmpty()
+        && series.get(series.size() - 1).getTimeMillis() - series.get(0).getTimeMillis()
+            < WHOLE_MILLIS;
+  }
+
+  private static Activity merge(Activity own, Activity other) {
+    return own.toBuilder()
+        .clearSamples()
+        .addAllSamples(merge(own.getSamplesList(), other.getSamplesList()))
+        .clearHistory()
+        .addAllHistory(merge(own.getHistoryList(), other.getHistoryList()))
+        .build();
+  }
+
+  private static List<ActivitySample> merge(List<ActivitySample> own, List<ActivitySample> other) {
+    long firstMillis = own.isEmpty() ? 0 : own.get(0).getTimeMillis();
+    return Stream.concat(
+            other.stream().filter(sample -> sample.getTimeMillis() < firstMillis), own.stream())
+        .toList();
+  }
+}
