@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 import org.apache.rocketmq.tools.command.MQAdminStartup;
 
 /** Runs commands of {@code mqadmin} in this JVM, one at a time, and checks what they print. */
@@ -28,6 +29,16 @@ final class Mqadmin {
     Path conf = Files.createDirectories(home.resolve("conf"));
     Files.writeString(conf.resolve("logback_tools.xml"), "<configuration/>");
     System.setProperty("rocketmq.home.dir", home.toString());
+  }
+
+  /** The library of the tool, as programs use it. It is started, and ends with the scenario. */
+  static DefaultMQAdminExt library(Scenario scenario) throws Exception {
+    var admin =
+        scenario.configured(new DefaultMQAdminExt(Scenario.signature(), Scenario.TIMEOUT_MILLIS));
+    admin.setInstanceName(scenario.name() + "-admin");
+    admin.start();
+    Scenario.bePatientInLookups(admin);
+    return admin;
   }
 
   /** Runs a change, which must succeed at its first attempt that is in time. */

@@ -127,9 +127,18 @@ record Scenario(String nameServers, String title, String name, Collection<Client
 
   /** Prints how a call ends. The texts of errors are for people, and are not compared. */
   void sawOutcome(String subject, Callable<?> call) throws Exception {
+    sawAnswer(
+        subject,
+        () -> {
+          call.call();
+          return "succeeds";
+        });
+  }
+
+  /** The same with the call's result. */
+  void sawAnswer(String subject, Callable<?> call) throws Exception {
     try {
-      call.call();
-      saw(subject, "succeeds");
+      saw(subject, call.call());
     } catch (MQBrokerException e) {
       saw(subject, "MQBrokerException " + e.getResponseCode());
     } catch (MQClientException e) {

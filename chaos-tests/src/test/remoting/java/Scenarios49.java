@@ -46,6 +46,7 @@ final class Scenarios49 {
     all.put("late-lite", Scenarios49::lateLitePull);
     all.put("switch", Scenarios49::onOffOn);
     all.put("mqadmin", Inspecting::run);
+    all.put("connector", Connector::run);
     all.put("limits", AtLimits::run);
     all.put("lead", scenario -> new Leading(scenario).run());
     return all;

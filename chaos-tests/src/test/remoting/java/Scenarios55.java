@@ -21,6 +21,7 @@ final class Scenarios55 {
     all.put("assignment", Scenarios55::assignmentByTheBroker);
     all.put("methods", Scenarios55::methodsOfCompression);
     all.putAll(Popping.ALL);
+    all.putAll(Tooling.ALL);
     Scenario.runAll(args, all);
   }
 

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 public enum RemotingJava {
   V4_5("4.5.2", "remoting-4.5"),
   V4_9("4.9.8", "remoting"),
-  V5_5("5.5.0", "remoting-5.5");
+  V5_5("5.5.0", "remoting-5.5"),
+  V5_5_1("5.5.1", "remoting-5.5.1");
 
   private static final Path SOURCES = Toolchain.MODULE.resolve("src/test/remoting/java");
   private static final Duration COMPILE_WITHIN = Duration.ofMinutes(5);

@@ -339,6 +339,29 @@ class RemotingToolsTest {
   }
 
   @Test
+  void aGroupThatDoesNotExistStandsAtTheFirstMessagesOfANamedTopic() {
+    Map<String, String> named = Map.of("consumerGroup", "unborn", "topic", "orders");
+
+    RemotingJson queue = row(json(call(ports.get(2), GET_PROGRESS, named, "")));
+
+    assertEquals(
+        List.of(0L, 3L), List.of(queue.number("consumerOffset"), queue.number("brokerOffset")));
+  }
+
+  @Test
+  void acceptsAttributesThatOnlyTuneRocketmqsStore() {
+    var fields = new HashMap<>(topic("batched", 2, 6));
+    fields.put("attributes", "+queue.type=BatchCQ,+reserve.time=48,message.type=MIXED");
+
+    ok(call(PUT_TOPIC, fields));
+
+    assertEquals(0, admin.describeTopic("batched").getTopic().getRetentionMillis());
+    fields.put("attributes", "+queue.type=other");
+    assertRefused("expected SimpleCQ|BatchCQ", call(PUT_TOPIC, fields));
+    admin.deleteTopic("batched");
+  }
+
+  @Test
   void copiesOffsetsToANewGroup() {
     admin.createConsumerGroup("source", ConsumerGroupKind.OFFSET);
     admin.commitOffsets("source", "orders", 0, Map.of(1, 2L));
@@ -394,7 +417,7 @@ class RemotingToolsTest {
     assertHas(call(GET_MESSAGE, byAddress).text(), "body0");
 
     try (var shop = RemotingTestClient.connect(ports.get(0)).signedBy("shop", SHOP_SECRET)) {
-      assertEquals(22, call(shop, GET_MESSAGE, byAddress, "").code());
+      assertRefused("no retained message", call(shop, GET_MESSAGE, byAddress, ""));
       RemotingJson topics =
           json(call(shop, GET_TOPIC_CONFIGS, Map.of(), "")).object("topicConfigTable");
       assertEquals(List.of("shop-carts"), topics.names());
@@ -504,7 +527,7 @@ class RemotingToolsTest {
                       .text(),
                   "body1"));
       assertEquals(
-          206, call(GET_RUNNING_INFO, Map.of("consumerGroup", "other", "clientId", "c1")).code());
+          1, call(GET_RUNNING_INFO, Map.of("consumerGroup", "other", "clientId", "c1")).code());
     }
   }
 

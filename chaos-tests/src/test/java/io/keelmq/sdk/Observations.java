@@ -22,7 +22,9 @@ record Observations(
   private static final String SAW = "SAW ";
 
   static Path recordFile(ScenarioClient client) {
-    return ScenarioClient.SOURCES.resolve("records").resolve(client.title() + ".txt");
+    return ScenarioClient.SOURCES
+        .resolve("records")
+        .resolve(client.recordedWith().title() + ".txt");
   }
 
   /** What the client saw with RocketMQ. Each line begins with its scenario. */

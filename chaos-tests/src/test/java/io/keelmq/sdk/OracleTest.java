@@ -138,6 +138,15 @@ class OracleTest {
     }
   }
 
+  @TestFactory
+  @Order(0)
+  Stream<DynamicTest> toolsAskAboutWhatIsMissingEmptyOrNew() throws Exception {
+    var servers = KeelmqServers.atRest(cluster, keel.admin());
+    return compare(
+        Stream.concat(JAVA.stream(), Stream.of(ScenarioClient.JAVA_5_5_1))
+            .map(client -> ScenarioRun.of("tools", client, client.toolScenarios(), servers)));
+  }
+
   private static ScenarioServers topicsIn(String group) {
     return new KeelmqServers(cluster, keel.admin(), List.of(group), true);
   }

@@ -62,7 +62,7 @@ class Recording {
               .filter(together)
               .filter(scenario -> wanted.matcher(client.title() + "/" + scenario).find())
               .toList();
-      if (!scenarios.isEmpty()) {
+      if (!scenarios.isEmpty() && client.recordedWith() == client) {
         runs.add(ScenarioRun.of(purpose, client, scenarios, rocketmq));
       }
     }
@@ -86,6 +86,7 @@ class Recording {
   }
 
   static Stream<String> all(ScenarioClient client) {
-    return Stream.concat(client.scenarios().stream(), client.operatorScenarios().stream());
+    return Stream.of(client.scenarios(), client.toolScenarios(), client.operatorScenarios())
+        .flatMap(List::stream);
   }
 }

@@ -48,7 +48,7 @@ record RemotingRun(String name, ScenarioClient client, Map<String, String> envir
     if (client != ScenarioClient.JAVA_4_5) {
       scenarios.add("late-lite");
     }
-    if (client == ScenarioClient.JAVA_5_5) {
+    if (client.recordedWith() == ScenarioClient.JAVA_5_5) {
       scenarios.add("pop-dead");
     }
     if (environment.containsKey("ACCESS_KEY")) {

@@ -3,11 +3,14 @@ package io.keelmq.broker.operate.remoting;
 import io.keelmq.route.QueueChain;
 import io.keelmq.route.QueueChains;
 import io.keelmq.v1.QueueProgress;
+import io.keelmq.v1.QueueState;
+import io.keelmq.v1.TopicDescription;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * A consumer group's progress in a queue as tools see it. Immutable.
@@ -31,6 +34,22 @@ record ChainProgress(String topic, QueueChain chain, long consumerOffset, long l
         .entrySet()
         .stream()
         .map(same -> joined(same.getKey().getValue(), same.getValue()))
+        .toList();
+  }
+
+  /** A group without progress in a topic stands at its first retained messages. */
+  static List<ChainProgress> ofNewGroup(TopicDescription topic) {
+    Map<Integer, Long> firsts = TopicQueries.byQueue(topic, QueueState::getFirstOffset);
+    Map<Integer, Long> ends = TopicQueries.byQueue(topic, QueueState::getEndOffset);
+    QueueChains chains = QueueChains.of(topic.getTopic());
+    return IntStream.range(0, chains.size())
+        .mapToObj(chains::get)
+        .map(
+            chain -> {
+              long first = chain.join(firsts);
+              return new ChainProgress(
+                  topic.getTopic().getTopic(), chain, first, chain.join(ends) - first, 0);
+            })
         .toList();
   }
 

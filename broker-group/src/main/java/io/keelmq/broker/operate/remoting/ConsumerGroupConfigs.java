@@ -82,8 +82,13 @@ record ConsumerGroupConfigs(ToolCluster cluster) {
     return Answer.OK;
   }
 
+  /** A missing group has the settings with which its first consumer creates it. */
   Answer config(Request request) {
-    ConsumerGroup group = cluster.existingGroup(request.group("group")).getConsumerGroup();
+    ConsumerGroup group =
+        cluster
+            .group(request.group("group"))
+            .orElse(ConsumerGroupDescription.getDefaultInstance())
+            .getConsumerGroup();
     return Answer.OK.withBody(
         ConsumerGroupConfig.json(request.text("group"), group, CallerView.of(request)::topic)
             .bytes());

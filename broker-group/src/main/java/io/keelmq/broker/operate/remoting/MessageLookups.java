@@ -200,8 +200,7 @@ record MessageLookups(ToolCluster cluster) {
   }
 
   private static RemotingException notFound() {
-    return new RemotingException(
-        ResponseCode.NOT_FOUND,
+    return ToolCluster.refusal(
         "no retained message has this id. Look for a delayed or transactional message by its unique key");
   }
 }

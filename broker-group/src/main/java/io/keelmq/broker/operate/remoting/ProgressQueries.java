@@ -1,5 +1,6 @@
 package io.keelmq.broker.operate.remoting;
 
+import io.keelmq.common.ResourceNames;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.Request;
@@ -19,20 +20,23 @@ record ProgressQueries(ToolCluster cluster) {
   /** A row has at most 450 bytes, and a frame 16 MiB. */
   private static final int MAX_ROWS = 30_000;
 
-  /** A group that has consumed nothing has an empty table: tools then ask for its members. */
+  /** Tools take an empty table for an error, unless the group has members. */
   Answer ofGroup(Request request) {
     String group = request.group("consumerGroup");
     var view = CallerView.of(request);
     Set<String> asked =
         request.find("topicList").or(() -> request.find("topic")).stream()
             .flatMap(names -> Stream.of(names.split(";", -1)))
+            .filter(name -> !name.isBlank())
             .map(request.scope()::topic)
             .collect(Collectors.toSet());
     Predicate<String> topics =
         topic -> (asked.isEmpty() || asked.contains(topic)) && view.seesTopic(topic);
     // The dashboard lists the rows of both names one after the other.
     List<ChainProgress> queues =
-        cluster.addressee(request).isSecondName() ? List.of() : queues(group, topics);
+        cluster.addressee(request).isSecondName()
+            ? List.of()
+            : withUnconsumed(queues(group, topics), asked.stream().filter(topics).sorted());
     checkRows(queues.size());
     double rate = Rates.ifKnown(cluster, request).consumed(group::equals, topics);
     return Answer.OK.withBody(table(view, queues, rate, new StoreTimes(cluster.context())).bytes());
@@ -52,7 +56,9 @@ record ProgressQueries(ToolCluster cluster) {
         checkRows(all.size());
         RemotingJson table =
             table(view, queues, rates.consumed(group::equals, view::seesTopic), times);
-        tables.add(new RemotingJson().put(view.group(group), List.of(table)));
+        tables.add(
+            new RemotingJson()
+                .put(view.group(group), queues.isEmpty() ? List.of() : List.of(table)));
       }
     }
     return Answer.OK.withBody(
@@ -66,10 +72,11 @@ record ProgressQueries(ToolCluster cluster) {
 
   Answer timeSpans(Request request) {
     String topic = request.topic("topic");
+    ToolCluster.await(cluster.context().known(topic));
     List<ChainProgress> queues =
         cluster.addressee(request).isRepeat()
             ? List.of()
-            : queues(request.group("group"), topic::equals);
+            : withUnconsumed(queues(request.group("group"), topic::equals), Stream.of(topic));
     var times = new StoreTimes(cluster.context());
     var spans = new ArrayList<RemotingJson>();
     for (ChainProgress queue : queues) {
@@ -77,13 +84,14 @@ record ProgressQueries(ToolCluster cluster) {
       long next = queue.consumerOffset();
       long oldestOpen = queue.lag() == 0 ? 0 : times.at(topic, chain, next);
       LocateResponse ends = times.ends(topic, chain);
+      long consumed = next == 0 ? ends.getFirstTimeMillis() : times.at(topic, chain, next - 1);
       long now = cluster.context().wall().millis();
       spans.add(
           new RemotingJson()
               .put("messageQueue", CallerView.of(request).queue(topic, chain.id()))
-              .put("minTimeStamp", ends.getFirstTimeMillis())
-              .put("maxTimeStamp", ends.getLastTimeMillis())
-              .put("consumeTimeStamp", times.at(topic, chain, next - 1))
+              .put("minTimeStamp", orUnknown(ends.getFirstTimeMillis()))
+              .put("maxTimeStamp", orUnknown(ends.getLastTimeMillis()))
+              .put("consumeTimeStamp", orUnknown(consumed))
               .put("delayTime", oldestOpen == 0 ? 0 : Math.max(0, now - oldestOpen)));
     }
     return Answer.OK.withBody(new RemotingJson().put("consumeTimeSpanSet", spans).bytes());
@@ -118,6 +126,30 @@ record ProgressQueries(ToolCluster cluster) {
             .filter(each -> topics.test(each.getTopic()))
             .toList(),
         cluster.context()::chains);
+  }
+
+  /**
+   * Adds the queues of named topics that the group has not consumed. Connectors look up there where
+   * a new group starts.
+   */
+  private List<ChainProgress> withUnconsumed(List<ChainProgress> consumed, Stream<String> named) {
+    Set<String> known = consumed.stream().map(ChainProgress::topic).collect(Collectors.toSet());
+    var all = new ArrayList<>(consumed);
+    named
+        .filter(topic -> ResourceNames.isTopic(topic) && !known.contains(topic))
+        .flatMap(topic -> cluster.topic(topic).stream())
+        .forEach(
+            topic -> {
+              ToolCluster.requireWhole(topic.getUnreachableGroupsList());
+              all.addAll(ChainProgress.ofNewGroup(topic));
+              checkRows(all.size());
+            });
+    return all;
+  }
+
+  /** RocketMQ's word for an unknown time in a span. */
+  private static long orUnknown(long millis) {
+    return millis > 0 ? millis : -1;
   }
 
   private static void checkRows(int rows) {

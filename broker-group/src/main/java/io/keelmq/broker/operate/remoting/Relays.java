@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.BrokerNames;
-import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
@@ -117,8 +116,7 @@ record Relays(ClientDirectory members) {
                       .filter(id -> only.map(id::equals).orElse(true))
                       .toList();
               if (ids.isEmpty()) {
-                throw new RemotingException(
-                    ResponseCode.CONSUMER_OFFLINE,
+                throw ToolCluster.refusal(
                     "no such Remoting consumer of %s is connected. Other consumers are in keelmq group describe"
                         .formatted(group));
               }

@@ -71,7 +71,7 @@ record ResetRequests(ToolCluster cluster) {
       }
     }
     if (offsets.isEmpty()) {
-      throw ToolCluster.refusal("the source group has no offsets in topic " + topic);
+      return Answer.OK;
     }
     if (cluster.group(target).isEmpty()) {
       // A consumer creates its group with Sub alone.

@@ -3,8 +3,8 @@ package io.keelmq.broker.operate.remoting;
 import io.keelmq.access.Need;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.client.RequestRejected;
-import io.keelmq.common.ResourceNames;
 import io.keelmq.remoting.Answer;
+import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.Request;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.AccessRule.Action;
@@ -33,6 +33,10 @@ final class TopicChanges {
 
   Answer put(Request request) {
     String name = request.topic("topic");
+    if (BrokerNames.groupOfRetries(name).isPresent()) {
+      // Every group has its retry topic, and the brokers choose its queues.
+      return Answer.OK;
+    }
     checkName(name);
     TopicConfig wanted = TopicConfig.of(request);
     Topic topic = find(name).or(() -> create(request, name, wanted)).orElseGet(() -> winner(name));
@@ -76,9 +80,6 @@ final class TopicChanges {
   }
 
   private void checkName(String name) {
-    if (name.startsWith(ResourceNames.RETRIES)) {
-      throw ToolCluster.refusal("the brokers create retry topics, and choose their queues");
-    }
     if (TopicQueries.routeOnlyTopics(cluster.context()).contains(name)) {
       throw ToolCluster.refusal(name + " is a topic name that RocketMQ's clients reserve");
     }

@@ -10,11 +10,13 @@ import io.keelmq.route.QueueChains;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 
 /**
  * A topic's settings in RocketMQ's terms. Immutable.
@@ -27,11 +29,17 @@ record TopicConfig(
   private static final int READ_AND_WRITE = 6;
   private static final String TYPE = "message.type";
   private static final String LITE_EXPIRY = "lite.topic.expiration";
-  private static final String COMPACTION = "+cleanup.policy=COMPACTION";
+  private static final String CLEANUP = "cleanup.policy";
 
-  /** Attributes that every topic has. */
-  private static final Set<String> DEFAULTS =
-      Set.of("+cleanup.policy=DELETE", "+queue.type=SimpleCQ");
+  /** The values of the attributes that tune RocketMQ's store, and change nothing for clients. */
+  private static final Map<String, Pattern> WITHOUT_EFFECT =
+      Map.of(
+          CLEANUP,
+          Pattern.compile("DELETE"),
+          "queue.type",
+          Pattern.compile("SimpleCQ|BatchCQ"),
+          "reserve.time",
+          Pattern.compile("-1|\\d{1,19}"));
 
   /**
    * @throws RemotingException for a setting that a topic of KeelMQ cannot have
@@ -50,17 +58,13 @@ record TopicConfig(
     }
     Optional<TopicType> type = Optional.empty();
     OptionalLong liteExpiryMillis = OptionalLong.empty();
-    for (String attribute : request.find("attributes").orElse("").split(",", -1)) {
-      if (attribute.strip().equals(COMPACTION)) {
-        throw ToolCluster.refusal(
-            "compaction is not supported: a topic deletes messages only by age or size");
-      }
-      if (attribute.strip().equals("-" + LITE_EXPIRY)) {
-        liteExpiryMillis = OptionalLong.of(0);
-      } else if (attribute.strip().startsWith("+" + LITE_EXPIRY + "=")) {
-        liteExpiryMillis = OptionalLong.of(expiryMillis(attribute.strip().split("=", 2)[1]));
-      } else if (!attribute.isBlank() && !DEFAULTS.contains(attribute.strip())) {
-        type = type(attribute.strip());
+    for (Map.Entry<String, Optional<String>> attribute : attributes(request).entrySet()) {
+      Optional<String> value = attribute.getValue();
+      switch (attribute.getKey()) {
+        case TYPE -> type = value.flatMap(TopicConfig::type);
+        case LITE_EXPIRY ->
+            liteExpiryMillis = OptionalLong.of(value.map(TopicConfig::expiryMillis).orElse(0L));
+        default -> checkWithoutEffect(attribute.getKey(), value);
       }
     }
     return new TopicConfig(
@@ -168,17 +172,50 @@ record TopicConfig(
     }
   }
 
-  private static Optional<TopicType> type(String attribute) {
-    String prefix = "+" + TYPE + "=";
-    String name = attribute.startsWith(prefix) ? attribute.substring(prefix.length()) : "";
+  /**
+   * {@code +name=value} sets an attribute, and {@code -name} removes it. A program that sends back
+   * the settings that it has read leaves out the sign.
+   */
+  private static Map<String, Optional<String>> attributes(Request request) {
+    var attributes = new TreeMap<String, Optional<String>>();
+    for (String attribute : request.find("attributes").orElse("").split(",", -1)) {
+      String[] sides = attribute.strip().split("=", 2);
+      if (!attribute.isBlank()) {
+        attributes.put(
+            sides[0].replaceFirst("^[+-]", ""),
+            sides[0].startsWith("-")
+                ? Optional.empty()
+                : Optional.of(sides.length == 2 ? sides[1] : ""));
+      }
+    }
+    return attributes;
+  }
+
+  private static void checkWithoutEffect(String name, Optional<String> value) {
+    if (name.equals(CLEANUP) && value.equals(Optional.of("COMPACTION"))) {
+      throw ToolCluster.refusal(
+          "compaction is not supported: a topic deletes messages only by age or size");
+    }
+    Pattern expected = WITHOUT_EFFECT.get(name);
+    if (expected == null) {
+      throw ToolCluster.refusal(
+          "attribute %.100s: expected %s, %s or one of %s"
+              .formatted(name, TYPE, LITE_EXPIRY, new TreeSet<>(WITHOUT_EFFECT.keySet())));
+    }
+    if (value.isPresent() && !expected.matcher(value.get()).matches()) {
+      throw ToolCluster.refusal("%s=%.100s: expected %s".formatted(name, value.get(), expected));
+    }
+  }
+
+  private static Optional<TopicType> type(String name) {
     return switch (name) {
       case "UNSPECIFIED" -> Optional.empty();
       case "NORMAL", "FIFO", "DELAY", "TRANSACTION", "PRIORITY", "LITE", "MIXED" ->
           Optional.of(TopicType.valueOf(name));
       default ->
           throw ToolCluster.refusal(
-              "attribute %.100s: expected %sNORMAL, FIFO, DELAY, TRANSACTION, PRIORITY, LITE or MIXED. Set a retention with keelmq topic alter"
-                  .formatted(attribute, prefix));
+              "%s=%.100s: expected NORMAL, FIFO, DELAY, TRANSACTION, PRIORITY, LITE or MIXED"
+                  .formatted(TYPE, name));
     };
   }
 }

@@ -94,6 +94,13 @@ public record RemotingContext(
     }
   }
 
+  /** Fails unless the topic exists. A retry topic is there before its first message. */
+  public CompletableFuture<?> known(String topic) {
+    return BrokerNames.groupOfRetries(topic).isPresent()
+        ? CompletableFuture.completedFuture(null)
+        : topic(topic);
+  }
+
   private CompletableFuture<TopicLayout> atReadPoint(ServerContext first, String name) {
     var found = new CompletableFuture<TopicLayout>();
     first.atReadPoint(

@@ -97,9 +97,8 @@ final class QueueLookup {
     new ArrayList<>(layoutWaits).forEach(changed -> changed.complete(null));
   }
 
-  /** Fails unless the topic exists. A retry topic is there before its first message. */
   CompletableFuture<?> known(String topic) {
-    return isRetries(topic) ? CompletableFuture.completedFuture(null) : context.topic(topic);
+    return context.known(topic);
   }
 
   /**
