@@ -3,6 +3,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.client.producer.SendStatus;
 import org.apache.rocketmq.client.producer.selector.SelectMessageQueueByHash;
+import org.apache.rocketmq.client.utils.MessageUtil;
 import org.apache.rocketmq.common.BrokerConfig;
 import org.apache.rocketmq.common.ServiceThread;
 import org.apache.rocketmq.common.TopicConfig;
@@ -38,9 +40,10 @@ import org.apache.rocketmq.remoting.RPCHook;
  * What MigrationTest moves: a name server and two brokers of RocketMQ 4.9 or 5.x with users, and
  * applications with the client of the same version. Arguments: FOLDER PORT PORT.
  *
- * <p>It takes the lines "produce NAME TOPIC ADDRESS", "consume GROUP TOPIC ADDRESS" and "stop
- * NAME", and ends with its input. It prints "= NAME_SERVER" at the start and after each line. The
- * applications print the lines that MigrationLedger describes.
+ * <p>It takes the lines "produce NAME TOPIC ADDRESS", "consume GROUP TOPIC ADDRESS", "answer GROUP
+ * TOPIC ADDRESS", "request TOPIC ADDRESS", "send TOPIC ADDRESS" and "stop NAME", and ends with its
+ * input. It prints "= NAME_SERVER" at the start and after each line. The applications print the
+ * lines that MigrationLedger describes.
  */
 public class Shop {
   private static final int TIMEOUT_MILLIS = 60_000;
@@ -57,6 +60,8 @@ public class Shop {
 
   private static final RPCHook USER =
       new AclClientRPCHook(new SessionCredentials("web-shop", "secret-of-web-shop"));
+  private static final RPCHook PRICING =
+      new AclClientRPCHook(new SessionCredentials("pricing", "secret-of-pricing"));
   private static final Map<String, AutoCloseable> RUNNING = new HashMap<>();
   private static final Map<String, AtomicInteger> SENDS_BY_TOPIC = new HashMap<>();
 
@@ -79,6 +84,9 @@ public class Shop {
         switch (words[0]) {
           case "produce" -> RUNNING.put(words[1], produce(words[2], words[3]));
           case "consume" -> RUNNING.put(words[1], consume(words[1], words[2], words[3]));
+          case "answer" -> RUNNING.put(words[1], answer(words[1], words[2], words[3]));
+          case "request" -> request(words[1], words[2]);
+          case "send" -> sendOne(words[1], words[2]);
           default -> RUNNING.remove(words[1]).close();
         }
         System.out.println("= " + nameServer);
@@ -93,6 +101,7 @@ public class Shop {
     var settings = new HashMap<>(Map.of("brokerName", name, "namesrvAddr", nameServer));
     settings.putAll(
         Map.of("messageDelayLevel", LEVELS, "fileReservedTime", "48", "transactionCheckMax", "7"));
+    settings.put("autoCreateTopicEnable", "true");
     if (Servers.VERSION_4) {
       settings.put("aclEnable", "true");
     } else {
@@ -115,7 +124,7 @@ public class Shop {
     }
     BrokerController broker =
         Servers.startBroker(new BrokerConfig(), port, home.resolve(name), settings);
-    for (String topic : List.of("events", "orders", "mails", "payroll")) {
+    for (String topic : List.of("events", "orders", "mails", "payroll", "quotes")) {
       broker.getTopicConfigManager().updateTopicConfig(new TopicConfig(topic, queues, queues, 6));
     }
     broker.getSubscriptionGroupManager().findSubscriptionGroupConfig("archive");
@@ -123,12 +132,64 @@ public class Shop {
     broker.registerBrokerAll(true, false, true);
   }
 
-  private static AutoCloseable produce(String topic, String address) throws Exception {
-    var producer = new DefaultMQProducer("shop", USER);
+  private static DefaultMQProducer producer(RPCHook user, String address) throws Exception {
+    var producer = new DefaultMQProducer("shop", user);
     configure(producer, address);
     producer.setSendMsgTimeout(TIMEOUT_MILLIS);
     producer.setRetryTimesWhenSendFailed(0);
     producer.start();
+    return producer;
+  }
+
+  private static void sendOne(String topic, String address) throws Exception {
+    DefaultMQProducer producer = producer(USER, address);
+    SendResult sent = producer.send(new Message(topic, topic.getBytes(UTF_8)));
+    Servers.check(sent.getSendStatus() == SendStatus.SEND_OK);
+    stopEventThread(producer);
+    producer.shutdown();
+  }
+
+  /** The client compresses the reply to a large request. */
+  private static void request(String topic, String address) throws Exception {
+    DefaultMQProducer producer = producer(USER, address);
+    for (String name : List.of("small", "large")) {
+      byte[] body = body(name).getBytes(UTF_8);
+      Message reply = producer.request(new Message(topic, body), TIMEOUT_MILLIS);
+      Servers.check(
+          Arrays.equals(body, reply.getBody()) && "12".equals(reply.getProperty("price")));
+    }
+    stopEventThread(producer);
+    producer.shutdown();
+  }
+
+  /** Its user has no rule for replies. */
+  private static AutoCloseable answer(String group, String topic, String address) throws Exception {
+    DefaultMQProducer replies = producer(PRICING, address);
+    DefaultMQPushConsumer consumer = consumer(group, topic, PRICING, address);
+    consumer.registerMessageListener(
+        (MessageListenerConcurrently)
+            (requests, context) -> {
+              try {
+                Message request = requests.get(0);
+                Message reply = MessageUtil.createReplyMessage(request, request.getBody());
+                reply.putUserProperty("price", "12");
+                replies.send(reply);
+              } catch (Exception e) {
+                System.out.println("fault a reply was not sent: " + e);
+              }
+              return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
+            });
+    consumer.start();
+    return () -> {
+      stopEventThread(consumer);
+      consumer.shutdown();
+      stopEventThread(replies);
+      replies.shutdown();
+    };
+  }
+
+  private static AutoCloseable produce(String topic, String address) throws Exception {
+    DefaultMQProducer producer = producer(USER, address);
     AtomicInteger sends = SENDS_BY_TOPIC.computeIfAbsent(topic, same -> new AtomicInteger());
     Runnable send = () -> send(producer, topic, sends.getAndIncrement());
     // Each instance sends every kind, however briefly it runs.
@@ -181,9 +242,9 @@ public class Shop {
     return name.repeat(name.startsWith("large") ? 1_000 : 1);
   }
 
-  private static AutoCloseable consume(String group, String topic, String address)
-      throws Exception {
-    var consumer = new DefaultMQPushConsumer(group, USER, new AllocateMessageQueueAveragely());
+  private static DefaultMQPushConsumer consumer(
+      String group, String topic, RPCHook user, String address) throws Exception {
+    var consumer = new DefaultMQPushConsumer(group, user, new AllocateMessageQueueAveragely());
     configure(consumer, address);
     // On KeelMQ it keeps the default, so it would skip messages without its imported offsets.
     if (address.equals(nameServer)) {
@@ -193,6 +254,12 @@ public class Shop {
     consumer.setPersistConsumerOffsetInterval(500);
     consumer.setMaxReconsumeTimes(1);
     consumer.subscribe(topic, "*");
+    return consumer;
+  }
+
+  private static AutoCloseable consume(String group, String topic, String address)
+      throws Exception {
+    DefaultMQPushConsumer consumer = consumer(group, topic, USER, address);
     if (topic.equals("orders")) {
       consumer.registerMessageListener(
           (MessageListenerOrderly)

@@ -13,3 +13,11 @@ accounts:
       - billing=SUB
       - shipping=SUB
       - mailer=SUB
+  - accessKey: pricing
+    secretKey: secret-of-pricing
+    defaultTopicPerm: DENY
+    defaultGroupPerm: DENY
+    topicPerms:
+      - quotes=SUB
+    groupPerms:
+      - pricer=SUB

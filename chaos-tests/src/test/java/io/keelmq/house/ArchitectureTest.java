@@ -220,6 +220,7 @@ class ArchitectureTest {
           client.json                   remoting
           client.migrate                client client.migrate.copy client.migrate.pending
           client.migrate                client.migrate.rocketmq client.migrate.source route v1
+          client.migrate                common remoting
           client.migrate.copy           client client.migrate.rocketmq client.migrate.source
           client.migrate.copy           common route v1
           client.migrate.pending        client client.migrate.copy client.migrate.rocketmq

@@ -58,6 +58,7 @@ class MigrationTest {
           .with("users.file", USERS.resolve("users").toString())
           .with("users.key.file", USERS.resolve("users.key").toString())
           .with("remoting.delay.levels", "3s 1h 1s")
+          .with("remoting.create.topics", "on")
           .with("remoting.young.queue", "0s");
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -115,6 +116,8 @@ class MigrationTest {
       produce(group.getValue(), rocketmq);
     }
     shop.tell("produce second events " + rocketmq);
+    shop.tell("answer pricer quotes " + rocketmq);
+    shop.tell("request quotes " + rocketmq);
     Operator.eventually(
         () ->
             assertTrue(ledger().deliveries("order0-0") > 0 && ledger().deliveries("poison-4") > 1));
@@ -134,11 +137,13 @@ class MigrationTest {
             .matcher(report)
             .find(),
         report);
+    assertHas(report, "action REQUESTS", "Pub on Topic:DefaultCluster_REPLY_TOPIC");
     assertEquals(List.of(), as("anna", "definitions export").succeeded());
 
     assertHas(run("definitions apply"), "queues 3, retention 2 days", "paused true");
     Operator.eventually(() -> as("web-shop", "read --topic orders").succeeded());
     assertNotEquals(0, as("web-shop", "send --topic payroll raise").exitCode());
+    shop.tell("send fresh " + keel.endpoints());
   }
 
   private void migrate() throws Exception {
@@ -151,6 +156,7 @@ class MigrationTest {
     kill(follow);
     follow = start("--follow");
     moveGroup("shipping");
+    moveRequests();
     shop.tell("stop mailer");
     assertHas(
         run("import group", "billing", "mailer --consumes mails -o json"),
@@ -192,6 +198,16 @@ class MigrationTest {
     shop.tell("stop " + group);
     assertHas(run("import group", "billing", group), "group " + group + " is ready");
     consume(group, keel.endpoints());
+  }
+
+  /** The requester gets its replies before and after its own move. */
+  private void moveRequests() throws Exception {
+    shop.tell("stop pricer");
+    run("import group", "billing", "pricer");
+    shop.tell("answer pricer quotes " + keel.endpoints());
+    shop.tell("request quotes " + rocketmq);
+    shop.tell("request quotes " + keel.endpoints());
+    shop.tell("stop pricer");
   }
 
   private void moveProducer(String topic, String address) throws IOException {

@@ -25,6 +25,9 @@ public final class BrokerNames {
 
   public static final String TRACE_TOPIC = "RMQ_SYS_TRACE_TOPIC";
 
+  /** Has the replies that a running import takes to their requesters at RocketMQ. */
+  public static final String IMPORT_REPLIES = "keelmq-import-replies";
+
   /** Begins the name of one of RocketMQ's light queues. */
   public static final String LIGHT_QUEUES = "%LMQ%";
 

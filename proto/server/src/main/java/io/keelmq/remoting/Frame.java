@@ -68,4 +68,8 @@ public record Frame(
   public boolean isFromGo() {
     return language.equals("GO");
   }
+
+  public Frame withFields(Map<String, String> others) {
+    return new Frame(encoding, kind, code, language, version, number, remark, others, body);
+  }
 }

@@ -31,15 +31,6 @@ public final class SendFields {
         && code != RequestCode.SEND_REPLY_SHORT) {
       return frame;
     }
-    return new Frame(
-        frame.encoding(),
-        frame.kind(),
-        frame.code(),
-        frame.language(),
-        frame.version(),
-        frame.number(),
-        frame.remark(),
-        Fields.renamed(frame.fields(), LONG_NAMES),
-        frame.body());
+    return frame.withFields(Fields.renamed(frame.fields(), LONG_NAMES));
   }
 }

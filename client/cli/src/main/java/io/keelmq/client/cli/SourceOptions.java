@@ -5,11 +5,13 @@ import io.keelmq.client.cli.base.Console;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.client.migrate.rocketmq.RocketmqLibrary;
+import io.keelmq.client.migrate.rocketmq.SourceTls;
 import io.keelmq.client.migrate.source.NotInSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import picocli.CommandLine.Option;
 
 /** The options that name the RocketMQ from which {@code keelmq import} copies. */
@@ -31,6 +33,24 @@ final class SourceOptions {
   @Option(names = "--topics", split = ",", paramLabel = "TOPIC", description = "default: all")
   List<String> only = List.of();
 
+  @Option(names = "--from-tls", description = "connect to RocketMQ with TLS")
+  boolean tls;
+
+  @Option(
+      names = "--from-tls-ca",
+      paramLabel = "FILE",
+      description = "the authority of RocketMQ's certificates; default: they are not verified")
+  Optional<Path> authority = Optional.empty();
+
+  @Option(
+      names = "--from-tls-certificate",
+      paramLabel = "FILE",
+      description = "a client certificate for RocketMQ")
+  Optional<Path> certificate = Optional.empty();
+
+  @Option(names = "--from-tls-key", paramLabel = "FILE", description = "its key")
+  Optional<Path> key = Optional.empty();
+
   @FunctionalInterface
   interface Work {
     void run(Rocketmq source) throws IOException;
@@ -44,13 +64,24 @@ final class SourceOptions {
             home,
             from,
             variables.getOrDefault("ROCKETMQ_ACCESS_KEY", ""),
-            variables.getOrDefault("ROCKETMQ_SECRET", ""))) {
+            variables.getOrDefault("ROCKETMQ_SECRET", ""),
+            tls())) {
       work.run(source);
     } catch (NotInSource e) {
       throw new CliError(ExitCodes.NOT_FOUND, e.code().name(), e.getMessage(), e);
     } catch (IOException e) {
       throw failure(e);
     }
+  }
+
+  /** Each of the files turns TLS on. */
+  private Optional<SourceTls> tls() {
+    if (certificate.isPresent() != key.isPresent()) {
+      throw CliError.usage("expected both --from-tls-certificate and --from-tls-key, or neither");
+    }
+    return tls || authority.isPresent() || certificate.isPresent()
+        ? Optional.of(new SourceTls(authority, certificate, key))
+        : Optional.empty();
   }
 
   static CliError failure(IOException why) {

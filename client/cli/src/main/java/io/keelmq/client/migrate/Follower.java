@@ -62,9 +62,12 @@ public final class Follower {
    */
   public void run() throws IOException {
     start();
-    while (!pace.isStopped()) {
-      if (!round()) {
-        pace.pause(IDLE_PAUSE);
+    try (var replies = new ReplyRelay(migration.sides())) {
+      replies.start();
+      while (!pace.isStopped()) {
+        if (!round()) {
+          pace.pause(IDLE_PAUSE);
+        }
       }
     }
   }

@@ -101,6 +101,7 @@ public final class SingleImport {
     survey.unreachable().forEach((broker, why) -> uncounted(Kind.UNREADABLE, why));
     if (finishing) {
       checkAtEnd(first, survey);
+      ReplyRelay.deleteTopic(sides);
     }
   }
 

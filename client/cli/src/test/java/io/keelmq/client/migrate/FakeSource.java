@@ -10,6 +10,7 @@ import io.keelmq.client.migrate.rocketmq.StoredMessage;
 import io.keelmq.client.migrate.source.SourceQueue;
 import io.keelmq.remoting.MessageQueue;
 import io.keelmq.remoting.RemotingJson;
+import io.keelmq.remoting.RequestCode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
 /** Brokers of RocketMQ in memory. The address of each is its name. Thread-safe. */
@@ -44,6 +46,11 @@ final class FakeSource implements Sdk {
 
   final Set<String> down = ConcurrentHashMap.newKeySet();
   final Set<String> connected = ConcurrentHashMap.newKeySet();
+
+  /** Each reply that has reached its requester at broker b, as its properties and its body. */
+  final List<String> replies = new CopyOnWriteArrayList<>();
+
+  final Set<String> staticTopics = ConcurrentHashMap.newKeySet();
 
   /** By name server: the brokers that it does not know. */
   final Map<String, Set<String>> nameServers = new TreeMap<>(Map.of("names", Set.of()));
@@ -189,11 +196,18 @@ final class FakeSource implements Sdk {
   }
 
   @Override
-  public Answer call(String address, int code, Map<String, String> fields, Duration timeout)
+  public Answer call(
+      String address, int code, Map<String, String> fields, byte[] body, Duration timeout)
       throws IOException {
     hook.before(code, fields);
     if (down.contains(address)) {
       throw new IOException(address + " is down");
+    }
+    if (code == RequestCode.SEND_REPLY.number()) {
+      boolean reached =
+          address.equals("b")
+              && replies.add(fields.get("properties") + new String(body, StandardCharsets.UTF_8));
+      return new Answer(reached ? 0 : 1, "", Map.of(), ByteString.EMPTY);
     }
     return answer(address, code, fields);
   }
@@ -226,7 +240,15 @@ final class FakeSource implements Sdk {
               Long.parseLong(fields.get("queueOffset")),
               Integer.parseInt(fields.get("maxMsgNums")));
       case 14 -> offset(offsets.getOrDefault(group, Map.of()).getOrDefault(named, 0L));
-      case 21 -> table("topicConfigTable", topics(broker));
+      case 21 ->
+          body(
+              new RemotingJson()
+                  .put("topicConfigTable", topics(broker))
+                  .put(
+                      "topicQueueMappingDetailMap",
+                      staticTopics.stream()
+                          .collect(Collectors.toMap(name -> name, name -> Map.of())))
+                  .bytes());
       case 26 ->
           body(
               ByteString.copyFromUtf8(

@@ -1,5 +1,6 @@
 package io.keelmq.client.migrate;
 
+import static io.keelmq.remoting.BrokerNames.IMPORT_REPLIES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -31,6 +32,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -44,6 +46,43 @@ class LiveImportTest extends ImportRig {
   private static final SourceQueue RETRIES = new SourceQueue("%RETRY%billing", "a", 0);
   private static final SourceQueue DEAD = new SourceQueue("%DLQ%billing", "a", 0);
   private static final long HOUR = FakeSource.HOUR;
+
+  @Test
+  void takesRepliesToTheBrokerOfTheirRequesterUntilTheFinish() throws IOException {
+    var reply =
+        Message.newBuilder()
+            .setMessageId("r1")
+            .putProperties("REPLY_TO_CLIENT", "asker")
+            .setBody(ByteString.copyFromUtf8("pong"));
+    Supplier<Boolean> hasTopic =
+        () -> admin().topics().stream().anyMatch(topic -> topic.getTopic().equals(IMPORT_REPLIES));
+    try (Migration migration = open(Mode.FOLLOW);
+        var relay = new ReplyRelay(migration.sides())) {
+      catchUp(started(migration));
+      relay.start();
+      Progress.untilTrue(hasTopic::get, admin()::topics);
+
+      admin().sendOnce("test", IMPORT_REPLIES, OptionalInt.of(0), reply.build()).join();
+
+      Progress.untilEquals(1, source.replies::size);
+    }
+    assertEquals(List.of("REPLY_TO_CLIENT\1asker\2UNIQ_KEY\1r1\2pong"), source.replies);
+    run(Mode.FINISH);
+    assertFalse(hasTopic.get());
+  }
+
+  @Test
+  void reportsTheMessagesOfAStaticTopicAndCopiesNone() throws IOException {
+    fill(2);
+    source.staticTopics.add("orders");
+
+    run(Mode.FINISH);
+
+    assertEquals(
+        List.of("unreadable 2 topic orders on a", "unreadable 2 topic orders on b"),
+        report.failures);
+    assertEquals(0, report.results.get("orders").copied());
+  }
 
   @Test
   void findsNewTopicsQueuesBrokersAndGroups() throws IOException {

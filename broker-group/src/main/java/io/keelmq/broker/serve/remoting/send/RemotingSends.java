@@ -30,7 +30,7 @@ public final class RemotingSends {
         new SendFrameHandler(
             context, producers, new SendTopics(context, origins), inflation, checks);
     this.pending = new PendingHandler(context, origins);
-    this.replies = new ReplyHandler(context, members);
+    this.replies = new ReplyHandler(context, members, sends);
     this.service = new ConnectedProducersService(context, checks);
   }
 

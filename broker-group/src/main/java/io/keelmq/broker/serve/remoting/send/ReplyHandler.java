@@ -1,5 +1,7 @@
 package io.keelmq.broker.serve.remoting.send;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
@@ -14,19 +16,21 @@ import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.rocketmq.NameScope;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Gives a consumer's reply to the producer that waits for it, at any broker. A reply is not stored,
- * and its body stays as it is. Immutable.
+ * Gives a consumer's reply to the producer that waits for it, at any broker. Its body stays as it
+ * is. A reply is stored only for an import, whose requesters may still be at RocketMQ. Immutable.
  */
-record ReplyHandler(RemotingContext context, ClientDirectory members) implements Handler {
-
+record ReplyHandler(RemotingContext context, ClientDirectory members, Handler sends)
+    implements Handler {
   private static final String REQUESTER = "REPLY_TO_CLIENT";
 
   private static final long MIN_WAIT_MILLIS = 2_500;
@@ -62,6 +66,11 @@ record ReplyHandler(RemotingContext context, ClientDirectory members) implements
             fields(request, reply, storeHost),
             request.body(),
             timeout(reply))
+        .exceptionallyCompose(
+            failure ->
+                RemotingErrors.of(failure).code() == ResponseCode.CONSUMER_OFFLINE
+                    ? storeForImport(request, failure)
+                    : failedFuture(failure))
         .handle(
             (answer, failure) -> {
               if (failure == null && answer.is(ResponseCode.SUCCESS)) {
@@ -76,6 +85,23 @@ record ReplyHandler(RemotingContext context, ClientDirectory members) implements
                               ? answer.remark()
                               : RemotingErrors.of(failure).getMessage()));
             });
+  }
+
+  /** Fails with {@code notConnected} unless an import has created its topic. */
+  private CompletableFuture<Answer> storeForImport(Request request, Throwable notConnected) {
+    var fields = new HashMap<>(request.frame().fields());
+    fields.putAll(Map.of("topic", BrokerNames.IMPORT_REPLIES, "queueId", "-1", "batch", "false"));
+    var send =
+        new Request(
+            RequestCode.SEND,
+            request.frame().withFields(fields),
+            request.connection(),
+            NameScope.GLOBAL,
+            request.permit());
+    return context
+        .topic(BrokerNames.IMPORT_REPLIES)
+        .exceptionallyCompose(missing -> failedFuture(notConnected))
+        .thenComposeAsync(topic -> sends.handle(send), request.connection().loop());
   }
 
   /**

@@ -21,6 +21,7 @@ import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.MessageLimits;
+import io.keelmq.remoting.BrokerNames;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.Encoding;
 import io.keelmq.rocketmq.v2.MessageQueue;
@@ -911,6 +912,22 @@ class RemotingSendsTest {
     assertEquals("pong", delivered.text());
     assertTrue(delivered.field("properties").startsWith(wire(reply)), delivered::toString);
     assertEquals(0, replier.response(call).code());
+  }
+
+  @Test
+  void aReplyWithoutARequesterIsStoredOnlyForAnImport() throws IOException {
+    Map<String, String> reply =
+        fields("CORRELATION_ID=7;REPLY_TO_CLIENT=elsewhere", "topic", "c_REPLY_TOPIC");
+
+    assertEquals(1, atLeader.call(324, reply, "lost").code());
+    CLUSTER.group.apply(
+        TestCommands.createTopic(BrokerNames.IMPORT_REPLIES, TopicType.MIXED, 1, 0));
+    assertEquals(0, atLeader.call(324, reply, "kept").code());
+
+    List<Message> stored = CLUSTER.stored(BrokerNames.IMPORT_REPLIES, 0);
+    assertEquals(
+        List.of("kept"), stored.stream().map(one -> one.getBody().toStringUtf8()).toList());
+    assertEquals("elsewhere", stored.get(0).getPropertiesOrThrow("REPLY_TO_CLIENT"));
   }
 
   @Test

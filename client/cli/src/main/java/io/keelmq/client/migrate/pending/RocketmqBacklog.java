@@ -5,6 +5,7 @@ import io.keelmq.client.migrate.rocketmq.Page;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.client.migrate.rocketmq.Rocketmq.Range;
 import io.keelmq.client.migrate.rocketmq.StoredMessage;
+import io.keelmq.client.migrate.rocketmq.TopicConfig;
 import io.keelmq.client.migrate.source.Omission;
 import io.keelmq.client.migrate.source.Omission.Kind;
 import io.keelmq.client.migrate.source.SourceCursor;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 
 /** Counts the messages of one broker of RocketMQ that an import does not copy. For one thread. */
@@ -170,9 +172,10 @@ public final class RocketmqBacklog {
           Kind.UNREADABLE,
           closed,
           "topic " + topic,
-          survey.isLite(broker, topic)
-              ? "a lite topic cannot be copied: consume them in RocketMQ"
-              : CLOSED);
+          Optional.ofNullable(survey.topicsOf(broker).get(topic))
+              .flatMap(TopicConfig::unsupportedKind)
+              .map(kind -> kind + " cannot be copied: consume them in RocketMQ")
+              .orElse(CLOSED));
     }
   }
 

@@ -11,6 +11,10 @@ import java.util.List;
  */
 record Account(
     String name, String secret, boolean superUser, boolean disabled, List<AccessRule> rules) {
+  Account withRules(List<AccessRule> others) {
+    return new Account(name, secret, superUser, disabled, others);
+  }
+
   /** Without the secret. */
   @Override
   public String toString() {

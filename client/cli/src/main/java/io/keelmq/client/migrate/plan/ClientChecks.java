@@ -81,19 +81,6 @@ record ClientChecks(Rocketmq source, List<Map<String, String>> here, Draft draft
                                   Difference.PERMISSION,
                                   "group " + group,
                                   "it may not read topic " + topic)));
-      table(
-              broker,
-              RequestCode.GET_TOPIC_CONFIGS.number(),
-              "topics",
-              "topicQueueMappingDetailMap",
-              (all, topic) -> broker.topics().containsKey(topic))
-          .forEach(
-              (topic, moves) -> {
-                if (moves) {
-                  draft.report(
-                      Difference.UNSUPPORTED, "topic " + topic, "the import of a static topic");
-                }
-              });
     }
   }
 

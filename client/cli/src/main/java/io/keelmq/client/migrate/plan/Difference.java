@@ -59,10 +59,10 @@ public enum Difference {
       Level.ACTION,
       "push consumers use POP there, and would pull here",
       "run `mqadmin setConsumeMode` against KeelMQ after `import group`; it covers all topics of the group"),
-  TRACES(
+  REQUESTS(
       Level.ACTION,
-      "the file creates the topic for traces, but old traces are not copied",
-      "if the cluster has users, give those who trace Pub on it"),
+      "while its consumers have moved and its producers have not, requests and replies pass through --follow",
+      "give the requests a timeout of at least 3 s, or move both sides together"),
   USERS_MISSING(
       Level.ACTION,
       "the file lacks users of RocketMQ",
@@ -73,6 +73,14 @@ public enum Difference {
       "give them a user with rules"),
   FEWER_RIGHTS(
       Level.ACTION, "a user gets fewer rights here", "add what it needs with `keelmq acl set`"),
+  IMPLIED_RIGHTS(
+      Level.NOTE,
+      "RocketMQ allows this without a rule, so the file has rules for it",
+      "remove those that no application needs"),
+  TRACES(
+      Level.NOTE,
+      "the file creates the topic for traces, but old traces are not copied",
+      "look up those that you need before you turn RocketMQ off"),
   DENIALS(
       Level.NOTE,
       "a rule that denies is judged for each action, and also covers dead letters",

@@ -23,7 +23,7 @@ record MessageSamples(Rocketmq source, Draft draft) {
   void run(List<SourceBroker> brokers) throws IOException {
     for (SourceBroker broker : brokers) {
       for (var topic : broker.topics().entrySet()) {
-        if (topic.getValue().isReadable()) {
+        if (topic.getValue().isReadable() && !topic.getValue().isStatic()) {
           sample(broker.name(), topic.getKey(), topic.getValue().readQueues());
         }
       }
@@ -58,6 +58,9 @@ record MessageSamples(Rocketmq source, Draft draft) {
     // RocketMQ keeps lite topics in light queues too.
     if (properties.containsKey("INNER_MULTI_DISPATCH") && !properties.containsKey("__LITE_TOPIC")) {
       draft.report(Difference.UNSUPPORTED, subject, "messages for light queues");
+    }
+    if (properties.containsKey("REPLY_TO_CLIENT")) {
+      draft.report(Difference.REQUESTS, subject, "");
     }
     String messageGroup = properties.getOrDefault("__SHARDINGKEY", "");
     if (!messageGroup.isEmpty()) {

@@ -42,7 +42,7 @@ public record MigrationPlan(
     new SettingChecks(brokers, here, draft).run();
     new TopicLines(draft).define(brokers);
     SourceBroker.having(brokers, SourceBroker::groups).forEach(new GroupLines(draft)::define);
-    new UserLines(source, draft).define(brokers, aclFiles);
+    new UserLines(source, here, draft).define(brokers, aclFiles);
     new ClientChecks(source, here, draft).run(brokers);
     new MessageSamples(source, draft).run(brokers);
     if (!draft.lines().isEmpty()) {

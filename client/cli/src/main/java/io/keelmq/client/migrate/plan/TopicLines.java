@@ -1,5 +1,7 @@
 package io.keelmq.client.migrate.plan;
 
+import static io.keelmq.remoting.BrokerNames.TRACE_TOPIC;
+
 import io.keelmq.client.migrate.rocketmq.TopicConfig;
 import io.keelmq.common.Json;
 import io.keelmq.common.ResourceNames;
@@ -12,8 +14,6 @@ import java.util.Locale;
  * Defines RocketMQ's topics as the import needs them: with a queue for each queue of each broker.
  */
 record TopicLines(Draft draft) {
-  private static final String TRACE_TOPIC = "RMQ_SYS_TRACE_TOPIC";
-
   /** Operators set huge values to keep everything. */
   private static final long FOREVER_HOURS = 100 * 365 * 24;
 
@@ -88,6 +88,9 @@ record TopicLines(Draft draft) {
     }
     if (config.writeQueues() < config.readQueues()) {
       draft.report(Difference.NO_EQUIVALENT, subject, shape + "; here producers use all queues");
+    }
+    if (config.isStatic()) {
+      draft.report(Difference.UNREADABLE, subject, "it is a static topic");
     }
     if (config.ordered() || config.type() == TopicType.FIFO) {
       draft.report(Difference.ORDERED, subject, "");

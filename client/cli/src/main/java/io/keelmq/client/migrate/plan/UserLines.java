@@ -5,22 +5,33 @@ import io.keelmq.access.Rights;
 import io.keelmq.client.migrate.rocketmq.Rocketmq;
 import io.keelmq.common.Credentials;
 import io.keelmq.common.Json;
+import io.keelmq.common.ResourceNames;
+import io.keelmq.remoting.BrokerNames;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.v1.AccessRule;
+import io.keelmq.v1.AccessRule.Action;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Defines RocketMQ's users with their secrets and rules. */
-record UserLines(Rocketmq source, Draft draft) {
+/**
+ * Defines RocketMQ's users with their secrets and rules.
+ *
+ * @param here the settings of each broker of KeelMQ
+ */
+record UserLines(Rocketmq source, List<Map<String, String>> here, Draft draft) {
   /**
    * Where a broker of version 5 keeps users or their rights.
    *
@@ -31,6 +42,9 @@ record UserLines(Rocketmq source, Draft draft) {
   private static final Store USERS = new Store("users", 3005, "authenticationMetadataProvider");
   private static final Store RIGHTS = new Store("rights", 3010, "authorizationMetadataProvider");
 
+  private static final AccessRule EVERYTHING =
+      AccessRule.newBuilder().setResource("*").addActions(Action.ALL).build();
+
   /**
    * No file is read by default, because an installation comes with sample accounts whose secrets
    * are public.
@@ -40,7 +54,9 @@ record UserLines(Rocketmq source, Draft draft) {
       draft.report(Difference.USERS_MISSING, "aclEnable=true", "");
     }
     var accounts = new ArrayList<Account>();
-    var plain = new PlainAcl(SourceBroker.having(brokers, SourceBroker::topics).keySet(), draft);
+    Set<String> topics = SourceBroker.having(brokers, SourceBroker::topics).keySet();
+    var plain = new PlainAcl(topics, draft);
+    var inPlain = new HashSet<Account>();
     for (Path file : aclFiles) {
       try {
         List<Account> ofFile = plain.accounts(source.readYaml(file));
@@ -48,18 +64,28 @@ record UserLines(Rocketmq source, Draft draft) {
           draft.report(Difference.USERS_MISSING, file.toString(), "it has no accounts");
         }
         accounts.addAll(ofFile);
+        inPlain.addAll(ofFile);
       } catch (IllegalArgumentException e) {
         throw new IOException(file + ": " + e.getMessage(), e);
       }
     }
+    if (!inPlain.stream().allMatch(Account::superUser)) {
+      draft.report(
+          Difference.FEWER_RIGHTS,
+          "the accounts of plain_acl.yml",
+          "RocketMQ does not check their queries and resets. Here monitoring needs Get on *");
+    }
     accounts.addAll(ofAllBrokers(brokers));
+    boolean creates = brokers.stream().anyMatch(broker -> broker.isOn("autoCreateTopicEnable"));
     for (List<Account> namesakes :
         accounts.stream()
             .distinct()
             .collect(Collectors.groupingBy(Account::name, TreeMap::new, Collectors.toList()))
             .values()) {
       if (namesakes.size() == 1) {
-        define(namesakes.get(0));
+        Account account = namesakes.get(0);
+        Set<String> open = openTopics(brokers, inPlain.contains(account));
+        define(account, new ImpliedRights(open, creates, topics, draft));
       } else {
         draft.report(
             Difference.USERS_MISSING,
@@ -67,6 +93,21 @@ record UserLines(Rocketmq source, Draft draft) {
             "it has several definitions that differ");
       }
     }
+  }
+
+  /** RocketMQ checks no reply, and with {@code plain_acl.yml} no trace either. */
+  private Set<String> openTopics(List<SourceBroker> brokers, boolean isPlain) {
+    var open = new TreeSet<String>();
+    Stream.concat(
+            source.clusters().stream(),
+            here.stream().flatMap(settings -> Stream.ofNullable(settings.get("remoting.cluster"))))
+        .map(BrokerNames::replyTopic)
+        .filter(ResourceNames::isTopic)
+        .forEach(open::add);
+    if (isPlain && brokers.stream().anyMatch(broker -> broker.isOn("traceTopicEnable"))) {
+      open.add(BrokerNames.TRACE_TOPIC);
+    }
+    return open;
   }
 
   /** A user of only some brokers would gain its rights on the messages of the others. */
@@ -100,6 +141,11 @@ record UserLines(Rocketmq source, Draft draft) {
                   new Policies(user, source.clusters(), draft).rules(acl.objects("policies")));
             })
         .forEach(ofUser -> rules.put(ofUser.getKey(), ofUser.getValue()));
+    boolean checksOnlySecrets =
+        broker.isOn("authenticationEnabled") && !broker.isOn("authorizationEnabled");
+    if (checksOnlySecrets) {
+      draft.report(Difference.IMPLIED_RIGHTS, "All on *", "authorizationEnabled=false");
+    }
     return list(
         broker,
         USERS,
@@ -109,7 +155,9 @@ record UserLines(Rocketmq source, Draft draft) {
                 user.findText("password").orElse(""),
                 user.findText("userType").orElse("").equalsIgnoreCase("Super"),
                 user.findText("userStatus").orElse("").equalsIgnoreCase("disable"),
-                rules.getOrDefault(user.text("username"), List.of())));
+                checksOnlySecrets
+                    ? List.of(EVERYTHING)
+                    : rules.getOrDefault(user.text("username"), List.of())));
   }
 
   private <T> List<T> list(SourceBroker broker, Store store, Function<RemotingJson, T> reader)
@@ -130,7 +178,7 @@ record UserLines(Rocketmq source, Draft draft) {
     }
   }
 
-  private void define(Account account) {
+  private void define(Account account, ImpliedRights implied) {
     String subject = account.toString();
     if (!Credentials.ACCESS_KEY.matcher(account.name()).matches()
         || !Credentials.isSecret(account.secret())) {
@@ -147,20 +195,20 @@ record UserLines(Rocketmq source, Draft draft) {
             .put("status", account.disabled() ? "disabled" : "enabled")
             .put("secret", account.secret()));
     if (account.rules().isEmpty() && !account.superUser()) {
-      draft.report(Difference.FEWER_RIGHTS, subject, "it has no rules, so it may do nothing");
+      draft.report(Difference.FEWER_RIGHTS, subject, "it has no rules, so it can only reply");
     }
-    if (account.rules().size() > Rights.MAX_RULES) {
+    List<AccessRule> rules = implied.addTo(account).rules();
+    if (rules.size() > Rights.MAX_RULES) {
       draft.report(
           Difference.FEWER_RIGHTS,
           subject,
-          "only %d of its %d rules fit: use prefixes"
-              .formatted(Rights.MAX_RULES, account.rules().size()));
+          "only %d of its %d rules fit: use prefixes".formatted(Rights.MAX_RULES, rules.size()));
     }
-    if (account.rules().stream().anyMatch(AccessRule::getDeny)) {
+    if (rules.stream().anyMatch(AccessRule::getDeny)) {
       draft.report(Difference.DENIALS, subject, "");
     }
     // Denials come first, so that neither the limit nor an apply that stops halfway widens a right.
-    account.rules().stream()
+    rules.stream()
         .sorted(Comparator.comparing(rule -> !rule.getDeny()))
         .limit(Rights.MAX_RULES)
         .forEach(rule -> draft.define(line(account.name(), rule)));

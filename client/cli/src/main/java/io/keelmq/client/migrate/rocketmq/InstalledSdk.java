@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.rocketmq.acl.common.AclUtils;
 import org.apache.rocketmq.acl.common.SessionCredentials;
 import org.apache.rocketmq.common.MQVersion;
@@ -22,8 +25,11 @@ import org.apache.rocketmq.common.message.MessageDecoder;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.sysflag.MessageSysFlag;
 import org.apache.rocketmq.remoting.exception.RemotingException;
+import org.apache.rocketmq.remoting.exception.RemotingSendRequestException;
+import org.apache.rocketmq.remoting.exception.RemotingTimeoutException;
 import org.apache.rocketmq.remoting.netty.NettyClientConfig;
 import org.apache.rocketmq.remoting.netty.NettyRemotingClient;
+import org.apache.rocketmq.remoting.netty.TlsSystemConfig;
 import org.apache.rocketmq.remoting.protocol.RemotingCommand;
 
 /**
@@ -37,35 +43,72 @@ public final class InstalledSdk implements Sdk {
   private final NettyRemotingClient client;
   private final String accessKey;
   private final String secret;
+  private final boolean hasTls;
 
-  private InstalledSdk(NettyRemotingClient client, String accessKey, String secret) {
+  /** The addresses of the servers that have ever answered. */
+  private final Set<String> answered = ConcurrentHashMap.newKeySet();
+
+  private InstalledSdk(
+      NettyRemotingClient client, String accessKey, String secret, boolean hasTls) {
     this.client = client;
     this.accessKey = accessKey;
     this.secret = secret;
+    this.hasTls = hasTls;
   }
 
-  public static Sdk start(String accessKey, String secret) {
+  public static Sdk start(String accessKey, String secret, Optional<SourceTls> tls)
+      throws IOException {
+    if (tls.isPresent()) {
+      configure(tls.get());
+    }
     var config = new NettyClientConfig();
-    config.setUseTLS(Boolean.getBoolean("tls.enable"));
+    config.setUseTLS(tls.isPresent());
     config.setClientCloseSocketIfTimeout(true);
-    var client = new NettyRemotingClient(config);
+    NettyRemotingClient client;
+    try {
+      client = new NettyRemotingClient(config);
+    } catch (IllegalArgumentException e) {
+      throw new IOException("the files for RocketMQ's TLS cannot be used: " + e.getMessage(), e);
+    }
     client.start();
-    return new InstalledSdk(client, accessKey, secret);
+    return new InstalledSdk(client, accessKey, secret, tls.isPresent());
+  }
+
+  /** The SDK reads these static fields, which only this class loader has. */
+  private static void configure(SourceTls tls) throws IOException {
+    // The SDK would connect without TLS if it could not open a file.
+    for (Optional<Path> file : List.of(tls.authority(), tls.certificate(), tls.key())) {
+      if (file.isPresent()) {
+        requireReadable(file.get());
+      }
+    }
+    // The file of a broker on this machine would override the other fields.
+    TlsSystemConfig.tlsConfigFile = "";
+    TlsSystemConfig.tlsTestModeEnable = false;
+    TlsSystemConfig.tlsClientAuthServer = tls.authority().isPresent();
+    TlsSystemConfig.tlsClientTrustCertPath = tls.authority().map(Path::toString).orElse("");
+    TlsSystemConfig.tlsClientCertPath = tls.certificate().map(Path::toString).orElse("");
+    TlsSystemConfig.tlsClientKeyPath = tls.key().map(Path::toString).orElse("");
   }
 
   @Override
-  public Answer call(String address, int code, Map<String, String> fields, Duration timeout)
+  public Answer call(
+      String address, int code, Map<String, String> fields, byte[] body, Duration timeout)
       throws IOException {
     RemotingCommand request = RemotingCommand.createRequestCommand(code, null);
     request.setVersion(MQVersion.CURRENT_VERSION);
-    (accessKey.isEmpty() ? fields : signed(fields)).forEach(request::addExtField);
+    request.setBody(body);
+    (accessKey.isEmpty() ? fields : signed(fields, body)).forEach(request::addExtField);
     try {
       RemotingCommand answer = client.invokeSync(address, request, timeout.toMillis());
+      answered.add(address);
       return new Answer(
           answer.getCode(),
           Objects.requireNonNullElse(answer.getRemark(), ""),
           Objects.requireNonNullElse(answer.getExtFields(), Map.of()),
           orEmpty(answer.getBody()));
+    } catch (RemotingSendRequestException | RemotingTimeoutException e) {
+      throw new IOException("RocketMQ: " + e.getMessage() + adviceOnTls(address), e);
     } catch (RemotingException e) {
       throw new IOException("RocketMQ: " + e.getMessage(), e);
     } catch (InterruptedException e) {
@@ -74,11 +117,21 @@ public final class InstalledSdk implements Sdk {
     }
   }
 
+  /** A server that disagrees on TLS closes the connection. Version 4 takes that for a timeout. */
+  private String adviceOnTls(String address) {
+    if (answered.contains(address)) {
+      return "";
+    }
+    return hasTls
+        ? ". Check that it uses TLS, that --from-tls-ca has its authority, and whether it needs --from-tls-certificate"
+        : ". If it requires TLS, add --from-tls";
+  }
+
   /** The hook of the early 4.9 versions signs only the fields of the SDK's own request classes. */
-  private Map<String, String> signed(Map<String, String> fields) {
+  private Map<String, String> signed(Map<String, String> fields, byte[] body) {
     var all = new TreeMap<>(fields);
     all.put(SessionCredentials.ACCESS_KEY, accessKey);
-    byte[] content = String.join("", all.values()).getBytes(UTF_8);
+    byte[] content = AclUtils.combineBytes(String.join("", all.values()).getBytes(UTF_8), body);
     all.put(SessionCredentials.SIGNATURE, AclUtils.calSignature(content, secret));
     return all;
   }
@@ -139,14 +192,18 @@ public final class InstalledSdk implements Sdk {
   @SuppressWarnings("UnusedException") // The parser's message quotes the file, which has secrets.
   public Map<?, ?> readYaml(Path file) throws IOException {
     // The SDK takes a file that it cannot open for an empty one.
-    if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
-      throw new IOException(file + " is not a readable file");
-    }
+    requireReadable(file);
     try {
       Map<?, ?> content = AclUtils.getYamlDataObject(file.toString(), Map.class);
       return content == null ? Map.of() : content;
     } catch (RuntimeException e) {
       throw new IOException(file + " is not a valid YAML mapping");
+    }
+  }
+
+  private static void requireReadable(Path file) throws IOException {
+    if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+      throw new IOException(file + " is not a readable file");
     }
   }
 

@@ -5,12 +5,14 @@ import io.keelmq.remoting.MessageQueue;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.remoting.RequestCode;
 import io.keelmq.remoting.ResponseCode;
+import io.keelmq.v1.Message;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,17 +25,22 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A running RocketMQ 4.9 or 5.x. The calls change no data there, block, and are not repeated. They
- * go to the master of the named broker, which is looked up again after a failure and by {@link
- * #brokers}. Thread-safe.
+ * A running RocketMQ 4.9 or 5.x. The calls block, are not repeated, and except for {@link #reply}
+ * change no data there. They go to the master of the named broker, which is looked up again after a
+ * failure and by {@link #brokers}. Thread-safe.
  */
 public final class Rocketmq implements AutoCloseable {
   /** The topic through which separate proxies share the heartbeats of their consumers. */
   public static final String HEARTBEATS = "DefaultHeartBeatSyncerTopic";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  /** The usual patience of a requester. */
+  private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(3);
+
   private static final int GET_ALL_OFFSETS = 43;
   private static final int GET_DELAY_OFFSETS = 45;
+  private static final byte[] NO_BODY = {};
   private static final int PULL_WAITS = 2;
   private static final int PULL_HAS_FILTER = 4;
 
@@ -97,6 +104,11 @@ public final class Rocketmq implements AutoCloseable {
   private final Sdk sdk;
   private final Masters masters;
   private final ProxyHeartbeats heartbeats = new ProxyHeartbeats(this);
+
+  /**
+   * The broker that has delivered the last reply. It is asked first, because another may be silent.
+   */
+  private volatile String replying = "";
 
   public Rocketmq(Sdk sdk, List<String> nameServers) {
     this.sdk = sdk;
@@ -180,8 +192,7 @@ public final class Rocketmq implements AutoCloseable {
 
   /** With RocketMQ's own. */
   public Map<String, TopicConfig> topics(String broker) throws IOException {
-    return ask(broker, RequestCode.GET_TOPIC_CONFIGS, Map.of())
-        .json(json -> Tables.objects(json, "topicConfigTable", TopicConfig::of));
+    return ask(broker, RequestCode.GET_TOPIC_CONFIGS, Map.of()).json(TopicConfig::allOf);
   }
 
   /** Without RocketMQ's own. */
@@ -295,6 +306,7 @@ public final class Rocketmq implements AutoCloseable {
             broker,
             RequestCode.PULL.number(),
             fields,
+            NO_BODY,
             TIMEOUT.plus(wait),
             ResponseCode.NOTHING_NEW,
             ResponseCode.NOTHING_MATCHED,
@@ -313,9 +325,32 @@ public final class Rocketmq implements AutoCloseable {
         answer.number("maxOffset"));
   }
 
+  /** Gives a reply to its requester, through the first broker to which that is connected. */
+  public void reply(Message reply) throws IOException {
+    var failure = new IOException("no broker of RocketMQ is known");
+    var brokers = new ArrayList<>(masters.clusters().keySet());
+    String first = replying;
+    brokers.sort(Comparator.comparing(broker -> !broker.equals(first)));
+    for (String broker : brokers) {
+      try {
+        call(
+            broker,
+            RequestCode.SEND_REPLY.number(),
+            Reply.fields(reply, masters.clusters().get(broker)),
+            reply.getBody().toByteArray(),
+            REPLY_TIMEOUT);
+        replying = broker;
+        return;
+      } catch (IOException e) {
+        failure = e;
+      }
+    }
+    throw failure;
+  }
+
   /** Any other request. It must be one that only reads. */
   public Answer ask(String broker, int code, Map<String, String> fields) throws IOException {
-    return call(broker, code, fields, TIMEOUT);
+    return call(broker, code, fields, NO_BODY, TIMEOUT);
   }
 
   /** Reads a file on this machine as a broker reads {@code plain_acl.yml}. */
@@ -354,19 +389,20 @@ public final class Rocketmq implements AutoCloseable {
   private Answer ask(
       String broker, RequestCode code, Map<String, String> fields, ResponseCode... alsoExpected)
       throws IOException {
-    return call(broker, code.number(), fields, TIMEOUT, alsoExpected);
+    return call(broker, code.number(), fields, NO_BODY, TIMEOUT, alsoExpected);
   }
 
   private Answer call(
       String broker,
       int code,
       Map<String, String> fields,
+      byte[] body,
       Duration timeout,
       ResponseCode... alsoExpected)
       throws IOException {
     String address = masters.address(broker);
     try {
-      Answer answer = sdk.call(address, code, fields, timeout);
+      Answer answer = sdk.call(address, code, fields, body, timeout);
       if (!answer.is(ResponseCode.SUCCESS) && Stream.of(alsoExpected).noneMatch(answer::is)) {
         throw new Refusal("broker " + broker, answer);
       }

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -34,7 +35,8 @@ public final class RocketmqLibrary extends URLClassLoader {
    * @param nameServers separated by commas or semicolons
    * @param accessKey empty if RocketMQ has no users
    */
-  public static Rocketmq connect(Path home, String nameServers, String accessKey, String secret)
+  public static Rocketmq connect(
+      Path home, String nameServers, String accessKey, String secret, Optional<SourceTls> tls)
       throws IOException {
     List<String> addresses =
         Stream.of(nameServers.split("[,;\\s]", -1)).filter(each -> !each.isEmpty()).toList();
@@ -45,7 +47,7 @@ public final class RocketmqLibrary extends URLClassLoader {
     if (!accessKey.isEmpty() && secret.isEmpty()) {
       throw new IOException("RocketMQ's user " + accessKey + " needs a secret");
     }
-    var rocketmq = new Rocketmq(load(home.resolve("lib"), accessKey, secret), addresses);
+    var rocketmq = new Rocketmq(load(home.resolve("lib"), accessKey, secret, tls), addresses);
     try {
       rocketmq.brokers();
       return rocketmq;
@@ -60,7 +62,8 @@ public final class RocketmqLibrary extends URLClassLoader {
         && Integer.parseInt(text.substring(text.lastIndexOf(':') + 1)) <= 0xffff;
   }
 
-  private static Sdk load(Path folder, String accessKey, String secret) throws IOException {
+  private static Sdk load(Path folder, String accessKey, String secret, Optional<SourceTls> tls)
+      throws IOException {
     // The SDK would take the broker's log settings from the same folder. They print hundreds of
     // lines to the output, and open the log files of a broker that runs on this machine.
     System.getProperties().putIfAbsent("rmq.logback.configurationFile", LOG_SETTINGS);
@@ -79,9 +82,12 @@ public final class RocketmqLibrary extends URLClassLoader {
       return (Sdk)
           loader
               .loadClass(SDK)
-              .getMethod("start", String.class, String.class)
-              .invoke(null, accessKey, secret);
+              .getMethod("start", String.class, String.class, Optional.class)
+              .invoke(null, accessKey, secret, tls);
     } catch (NoSuchFileException | ReflectiveOperationException | LinkageError e) {
+      if (e.getCause() instanceof IOException refused) {
+        throw refused;
+      }
       throw new IOException(
           "expected the jars of RocketMQ 4.9 or 5.x in %s: %s"
               .formatted(folder, Objects.requireNonNullElse(e.getCause(), e)),

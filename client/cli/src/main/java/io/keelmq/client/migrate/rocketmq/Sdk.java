@@ -10,8 +10,14 @@ import java.util.Map;
 /** What the import takes from the jars of a RocketMQ installation. Thread-safe. */
 public interface Sdk extends AutoCloseable {
   /** Sends one signed request, and waits for the answer, which may be an error. */
-  Answer call(String address, int code, Map<String, String> fields, Duration timeout)
+  Answer call(String address, int code, Map<String, String> fields, byte[] body, Duration timeout)
       throws IOException;
+
+  /** The same without a body. */
+  default Answer call(String address, int code, Map<String, String> fields, Duration timeout)
+      throws IOException {
+    return call(address, code, fields, new byte[0], timeout);
+  }
 
   /**
    * Decodes one record of RocketMQ's commit log.

@@ -175,13 +175,7 @@ public final class Survey {
     return config != null
         && config.isReadable()
         && queue.number() < config.readQueues()
-        && !isLite(queue.broker(), queue.topic());
-  }
-
-  /** The progress in a lite topic is kept for each name, so its messages cannot be imported. */
-  public boolean isLite(String broker, String topic) {
-    TopicConfig config = topicsOf(broker).get(topic);
-    return config != null && "LITE".equals(config.attributes().get("message.type"));
+        && config.unsupportedKind().isEmpty();
   }
 
   /**

@@ -181,7 +181,14 @@ class MigrationPlanTest {
         202,
         "{'offsetTable':{{'brokerName':'a','queueId':0,'topic':'t'}:{'minOffset':0,'maxOffset':2,'lastUpdateTimestamp':1}}}");
     sdk.queue.add(
-        Optional.of(Map.of("INNER_MULTI_DISPATCH", "%LMQ%x", "__SHARDINGKEY", "k".repeat(64))));
+        Optional.of(
+            Map.of(
+                "INNER_MULTI_DISPATCH",
+                "%LMQ%x",
+                "__SHARDINGKEY",
+                "k".repeat(64),
+                "REPLY_TO_CLIENT",
+                "c")));
     sdk.queue.add(Optional.empty());
 
     assertFindings(
@@ -189,6 +196,7 @@ class MigrationPlanTest {
         "LIMIT topic t a message group.*",
         "UNREADABLE topic t a message is damaged.*",
         "ORDERED topic t",
+        "REQUESTS topic t",
         "NO_RETENTION .*");
   }
 
@@ -205,8 +213,54 @@ class MigrationPlanTest {
     assertDefinitions(
         "{'user':'ann','type':'normal','status':'disabled','secret':'one'}",
         "{'rule':'Topic:pay','user':'ann','actions':['Sub'],'from':[],'decision':'deny'}",
-        "{'rule':'Topic:*','user':'ann','actions':['All'],'from':['10.0.0.0/8'],'decision':'allow'}");
-    assertFindings("USERS_MISSING user bob it is not the same on all brokers", "DENIALS user ann");
+        "{'rule':'Topic:*','user':'ann','actions':['All'],'from':['10.0.0.0/8'],'decision':'allow'}",
+        "{'rule':'Topic:main_REPLY_TOPIC','user':'ann','actions':['Pub'],'from':[],'decision':'allow'}");
+    assertFindings(
+        "USERS_MISSING user bob it is not the same on all brokers",
+        "IMPLIED_RIGHTS Pub on Topic:main_REPLY_TOPIC",
+        "DENIALS user ann");
+  }
+
+  @Test
+  void aPlainAccountMayReplyTraceAndCreateTopicsBySending() throws IOException {
+    onBoth(26, "autoCreateTopicEnable=true\ntraceTopicEnable=true");
+    here.put("remoting.create.topics", "on");
+    aclFiles = List.of(Path.of("plain_acl.yml"));
+    sdk.yaml.put(
+        "accounts",
+        List.of(Map.of("accessKey", "app", "secretKey", "one", "topicPerms", List.of("t=PUB"))));
+
+    assertDefinitions(
+        "{'topic':'RMQ_SYS_TRACE_TOPIC','retention':'forever'}",
+        "{'user':'app','type':'normal','status':'enabled','secret':'one'}",
+        "{'rule':'Topic:RMQ_SYS_TRACE_TOPIC','user':'app','actions':['Pub'],'from':[],'decision':'allow'}",
+        "{'rule':'Topic:main_REPLY_TOPIC','user':'app','actions':['Pub'],'from':[],'decision':'allow'}",
+        "{'rule':'Topic:t','user':'app','actions':['Pub','Create'],'from':[],'decision':'allow'}");
+    assertFindings(
+        "FEWER_RIGHTS the accounts of plain_acl.yml .*",
+        "IMPLIED_RIGHTS Create .*",
+        "IMPLIED_RIGHTS Pub on Topic:RMQ_SYS_TRACE_TOPIC",
+        "IMPLIED_RIGHTS Pub on Topic:main_REPLY_TOPIC",
+        "TRACES .*",
+        "NO_RETENTION .*");
+  }
+
+  @Test
+  void aUserMayDoEverythingIfRocketmqChecksOnlyItsSecret() throws IOException {
+    onBoth(26, "authenticationEnabled=true\nauthorizationEnabled=false");
+    onBoth(3005, "[{'username':'ann','password':'one'}]");
+
+    assertDefinitions(
+        "{'user':'ann','type':'normal','status':'enabled','secret':'one'}",
+        "{'rule':'*','user':'ann','actions':['All'],'from':[],'decision':'allow'}");
+  }
+
+  @Test
+  void aStaticTopicIsUnreadable() throws IOException {
+    sdk.answer(
+        "a", 21, "{'topicConfigTable':{'t':{" + OPEN + "}},'topicQueueMappingDetailMap':{'t':{}}}");
+
+    assertFindings("UNREADABLE topic t it is a static topic", "NO_RETENTION .*");
   }
 
   @Test

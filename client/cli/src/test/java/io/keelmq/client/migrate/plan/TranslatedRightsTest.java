@@ -8,6 +8,7 @@ import io.keelmq.access.Need;
 import io.keelmq.access.Rights;
 import io.keelmq.remoting.RemotingJson;
 import io.keelmq.testing.Seeds;
+import io.keelmq.v1.AccessRule;
 import io.keelmq.v1.AccessRule.Action;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -117,6 +118,37 @@ class TranslatedRightsTest {
               here == there || (there && !findings.findings().isEmpty()),
               () -> "seed %d: %s on %s with %s".formatted(SEED, action, resource, policies));
         }
+      }
+    }
+  }
+
+  @Test
+  void impliedRightsAddOnlyRepliesAndTheCreationOfTopicsToWhichAUserMaySend() {
+    var random = new Random(SEED);
+    Need reply = Need.topic("a_REPLY_TOPIC", Action.PUB);
+    for (int round = 0; round < 3_000; round++) {
+      List<AccessRule> rules =
+          new Policies("shop", Set.of("main"), draft).rules(List.of(policy("Custom", random)));
+      var findings = new Draft();
+      var before = new Rights(rules);
+      var after =
+          new Rights(
+              new ImpliedRights(Set.of("a_REPLY_TOPIC"), true, Set.of(), findings)
+                  .addTo(new Account("shop", "", false, false, rules))
+                  .rules());
+      boolean reported =
+          findings.findings().stream().anyMatch(one -> one.difference() == Difference.FEWER_RIGHTS);
+      String context = "seed %d: %s".formatted(SEED, rules);
+
+      assertTrue(after.allow(reply, HERE), context);
+      for (String topic : List.of("a", "ab", "abc", "z")) {
+        for (Action action : ACTIONS) {
+          Need need = Need.topic(topic, action);
+          assertEquals(before.allow(need, HERE), after.allow(need, HERE), context);
+        }
+        boolean there = before.allow(Need.topic(topic, Action.PUB, Action.CREATE), HERE);
+        boolean here = after.allow(Need.topic(topic, Action.CREATE), HERE);
+        assertTrue(here == there || (there && reported), topic + ", " + context);
       }
     }
   }

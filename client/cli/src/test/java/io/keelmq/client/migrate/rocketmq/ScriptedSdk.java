@@ -46,7 +46,8 @@ public final class ScriptedSdk implements Sdk {
   }
 
   @Override
-  public Answer call(String address, int code, Map<String, String> fields, Duration timeout)
+  public Answer call(
+      String address, int code, Map<String, String> fields, byte[] body, Duration timeout)
       throws IOException {
     if (!Set.of("names", "a", "b").contains(address)) {
       throw new IOException(address + " is down");
