@@ -113,6 +113,16 @@ class SdkPartitionTest {
             status().groups().get(0).replicas().stream().allMatch(replica -> replica.reachable()));
   }
 
+  /** An SDK has three attempts, and leaving a broker can take two of them. */
+  @Test
+  void aSendThatAlreadyWaitsIsTurnedAway() {
+    StickyClient client = connected(follower);
+
+    cluster.network().cut(Cut.between(follower, leader));
+
+    assertEquals("UNAVAILABLE", client.trySend("during", PROGRESS.toSeconds()));
+  }
+
   /** The leader's Raft threads run, and its client port is busy, as when it loads classes. */
   @Test
   void clientsKeepTheirConnectionWhileTheLeaderIsSlow() {

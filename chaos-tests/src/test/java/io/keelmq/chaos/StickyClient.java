@@ -76,17 +76,21 @@ final class StickyClient implements AutoCloseable {
 
   /** Makes one attempt. Returns the answer of the broker, or the code of gRPC if there is none. */
   String trySend(String messageId) {
-    return trySend(messageId, SystemProperties.newBuilder());
+    return trySend(messageId, ATTEMPT_SECONDS);
   }
 
-  private String trySend(String messageId, SystemProperties.Builder properties) {
+  String trySend(String messageId, long seconds) {
+    return trySend(messageId, seconds, SystemProperties.newBuilder());
+  }
+
+  private String trySend(String messageId, long seconds, SystemProperties.Builder properties) {
     var message =
         Message.newBuilder()
             .setTopic(topic)
             .setSystemProperties(properties.setMessageId(messageId))
             .setBody(ByteString.copyFromUtf8(messageId));
     try {
-      return calls(ATTEMPT_SECONDS)
+      return calls(seconds)
           .sendMessage(SendMessageRequest.newBuilder().addMessages(message).build())
           .getStatus()
           .getCode()
@@ -100,6 +104,7 @@ final class StickyClient implements AutoCloseable {
   String trySendFor(String messageId, Instant due) {
     return trySend(
         messageId,
+        ATTEMPT_SECONDS,
         SystemProperties.newBuilder()
             .setMessageType(MessageType.DELAY)
             .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(due.getEpochSecond())));

@@ -5,6 +5,7 @@ import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.broker.serve.rpc.RpcError;
+import io.keelmq.broker.serve.rpc.SdkEviction;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.common.Observers;
 import io.keelmq.route.TopicLayout;
@@ -56,11 +57,8 @@ public final class SingleSends {
       return;
     }
     int position = position(run.request(), layout.get());
-    if (producers.ownerOrFirst(layout.get(), position).watch().isCutOff()) {
-      // Only a call of its own knows the client's connection, and sends it to another broker.
-      OwnerSend.start(here, run, caller);
-      return;
-    }
+    var eviction = new SdkEviction(producers.ownerOrFirst(layout.get(), position));
+    eviction.watch();
     // Carries the deadline and the user of the call.
     Context call = Context.current();
     // The message waits both as an object and as bytes.
@@ -75,6 +73,7 @@ public final class SingleSends {
                 result -> call.run(() -> startAlone(here, run, result)))
             .whenComplete(
                 (response, failure) -> {
+                  eviction.end();
                   waitingBytes.addAndGet(-bytes);
                   if (failure == null) {
                     Observers.respond(caller, response);

@@ -5,7 +5,6 @@ import io.grpc.ClientInterceptor;
 import io.grpc.Context;
 import io.grpc.SynchronizationContext;
 import io.keelmq.broker.Leadership;
-import io.keelmq.edge.connections.ClientConnection;
 import io.keelmq.edge.guard.CallGuard;
 import io.keelmq.server.WaitBudget;
 import io.keelmq.v1.Code;
@@ -40,7 +39,7 @@ public final class LeaderRoute {
   private final Runnable leaderLost;
   private final boolean forwarded = LeaderForwarder.isForwarded();
   private final ClientInterceptor user = CallGuard.onward();
-  private final Optional<ClientConnection> sdk = ClientConnection.current();
+  private final SdkEviction eviction;
   // A field, because removing the watcher takes the same object that was added.
   private final Runnable watcher;
 
@@ -76,26 +75,19 @@ public final class LeaderRoute {
     this.serial = serial;
     this.tryAgain = tryAgain;
     this.leaderLost = leaderLost;
+    this.eviction = new SdkEviction(context);
     this.watcher = () -> serial.execute(this::leadershipChanged);
   }
 
   /** Reports changes of leadership until {@link #end}. */
   public void watch() {
+    eviction.watch();
     context.watch().add(watcher);
-    evictIfCutOff();
-  }
-
-  /** An SDK keeps its broker as long as the connection lasts, whatever errors it gets. */
-  private void evictIfCutOff() {
-    if (sdk.isPresent()
-        && context.watch().isCutOff()
-        && !context.replica().leadership().isLeader()) {
-      sdk.get().evict();
-    }
   }
 
   public void end() {
     ended = true;
+    eviction.end();
     context.watch().remove(watcher);
   }
 
@@ -103,7 +95,6 @@ public final class LeaderRoute {
     if (ended) {
       return;
     }
-    evictIfCutOff();
     Leadership now = context.replica().leadership();
     if (taken && isOutdated()) {
       leaderLost.run();
