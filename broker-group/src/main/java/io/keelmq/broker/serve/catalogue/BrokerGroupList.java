@@ -38,9 +38,13 @@ public final class BrokerGroupList {
   }
 
   public ListBrokerGroupsResponse list(StateView state) {
-    return ListBrokerGroupsResponse.newBuilder()
-        .addAllGroups(CatalogueService.brokerGroups(known(first, state)))
-        .build();
+    ListBrokerGroupsResponse.Builder list =
+        ListBrokerGroupsResponse.newBuilder()
+            .addAllGroups(CatalogueService.brokerGroups(known(first, state)));
+    if (state.usesTimerKeys()) {
+      list.getGroupsBuilder(0).setUsesTimerKeys(true).setCatalogueVersion(state.catalogueVersion());
+    }
+    return list.build();
   }
 
   private static BrokerGroups known(ServerContext first, StateView state) {

@@ -817,6 +817,11 @@ public final class StateView {
     return HeldMessages.run(tables, topicId, id).map(clockTimes()::of);
   }
 
+  /** Whether this group has ever stored a message with a timer key. */
+  public boolean usesTimerKeys() {
+    return Counters.get(tables, Counters.TIMER_KEYS) > 0;
+  }
+
   /** The delayed message that has a timer key. */
   public Optional<HeldRun> timer(long topicId, String key) {
     return TimerKeys.find(tables, topicId, key).flatMap(id -> held(topicId, id));

@@ -23,6 +23,9 @@ public record Counters(Tables tables) {
   /** Delayed and half runs. */
   public static final String HELD = "held";
 
+  /** 1 from the first message with a timer key on. */
+  public static final String TIMER_KEYS = "timer keys";
+
   /** The number of changes of users and quotas. */
   public static final String ACCESS_VERSION = "access";
 

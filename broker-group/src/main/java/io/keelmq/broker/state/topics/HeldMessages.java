@@ -213,6 +213,9 @@ public final class HeldMessages {
             Optional.empty(),
             run.checksum(),
             placing.timer());
+    if (placing.timer().hasKey() && counters.get(Counters.TIMER_KEYS) == 0) {
+      counters.add(Counters.TIMER_KEYS, 1);
+    }
     return start(entry, topic, id, row, effects);
   }
 

@@ -21,7 +21,9 @@ import io.keelmq.rocketmq.v2.SendMessageResponse;
 import io.keelmq.rocketmq.v2.SendResultEntry;
 import io.keelmq.rocketmq.v2.TransactionResolution;
 import io.keelmq.v1.AddBrokerGroupRequest;
+import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.CreateTopicRequest;
+import io.keelmq.v1.ListBrokerGroupsRequest;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.util.ArrayList;
@@ -234,6 +236,7 @@ class SpreadTopicTest {
   @Test
   void aTimerKeyHoldsInBothGroups() {
     createTopic("later", TopicType.DELAY);
+    assertFalse(firstGroup().getUsesTimerKeys());
     long due = cluster.group.timeMillis() + 3_600_000;
     for (int i = 0; i < 12; i++) {
       var timer =
@@ -244,6 +247,8 @@ class SpreadTopicTest {
     }
     assertEquals(1, cluster.group.state().heldCounts().waiting());
     assertEquals(0, second.state().heldCounts().waiting());
+    assertTrue(firstGroup().getUsesTimerKeys());
+    assertEquals(cluster.group.state().catalogueVersion(), firstGroup().getCatalogueVersion());
 
     assertEquals(Code.ILLEGAL_MESSAGE_PROPERTY_KEY, cancel("c1", "yes").getStatus().getCode());
     String removed = cancel("c2", "true").getEntries(0).getRecallHandle();
@@ -252,6 +257,13 @@ class SpreadTopicTest {
     assertEquals("", cancel("c3", "true").getEntries(0).getRecallHandle());
     assertEquals(0, cluster.group.state().heldCounts().waiting());
     assertEquals(0, stored(cluster.group, "later") + stored(second, "later"));
+  }
+
+  private BrokerGroup firstGroup() {
+    return cluster
+        .admin(1)
+        .listBrokerGroups(ListBrokerGroupsRequest.getDefaultInstance())
+        .getGroups(0);
   }
 
   private SendMessageResponse cancel(String id, String value) {

@@ -87,6 +87,12 @@ public final class FakeTopology implements Topology {
     return List.copyOf(added);
   }
 
+  /** Lets the first group report timer keys, with this version of the catalogue. */
+  public void useTimerKeys(long version) {
+    added.set(
+        0, added.get(0).toBuilder().setUsesTimerKeys(true).setCatalogueVersion(version).build());
+  }
+
   @Override
   public List<Topic> topics() {
     return topics;

@@ -152,17 +152,30 @@ public final class BackupCommand extends ParentCommand {
       BackupManifest.requireEmpty(folder);
       long beganNanos = System.nanoTime();
       Map<String, Set<Integer>> replacements = replacingQueues(cluster);
+      BrokerGroup first = cluster.list().get(0);
+      boolean forwardsTimers =
+          first.getUsesTimerKeys()
+              && cluster.topics().stream().anyMatch(topic -> topic.getSpread().getVersion() > 0);
       var saved = new ArrayList<BackupManifest>();
-      // The first group comes last, so that no group has a newer catalogue than it.
-      for (int number = groups.size() - 1; number >= 0; number--) {
-        String group = groups.get(number);
+      // The first group comes last, so that no group has a newer catalogue than it. But then a
+      // timer
+      // that it forwards meanwhile would be in neither backup.
+      for (int i = 0; i < groups.size(); i++) {
+        String group = groups.get(forwardsTimers ? i : groups.size() - 1 - i);
         String replica = source(cluster.status().groups(), group);
         Duration left = limit.minusNanos(System.nanoTime() - beganNanos);
-        saved.add(0, download(cluster, group, replica, BackupSet.folder(folder, group), left));
+        saved.add(
+            forwardsTimers ? i : 0,
+            download(cluster, group, replica, BackupSet.folder(folder, group), left));
       }
       if (!groups.containsAll(listed(cluster))) {
         throw new IOException(
             "a broker group was added meanwhile: run this again with an empty folder");
+      }
+      if (forwardsTimers
+          && cluster.list().get(0).getCatalogueVersion() != first.getCatalogueVersion()) {
+        throw new IOException(
+            "a topic or consumer group has changed after the first broker group was saved with its timers: run this again with an empty folder");
       }
       // The new queue can have been saved later than the end of the old one.
       for (var topic : replacingQueues(cluster).entrySet()) {

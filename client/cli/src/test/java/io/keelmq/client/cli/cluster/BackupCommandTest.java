@@ -116,6 +116,21 @@ class BackupCommandTest {
     assertEquals(1, keelmq.run("backup", "verify", temp.toString()));
   }
 
+  @ParameterizedTest
+  @CsvSource({"5, 0", "6, 1"})
+  void savesTimersBeforeTheirQueuesUnlessTheCatalogueChanges(long versionAfter, int exitCode) {
+    FakeTopology groups = threeGroups();
+    groups.topics =
+        List.of(Topic.newBuilder().setSpread(Spread.newBuilder().setVersion(5)).build());
+    groups.useTimerKeys(5);
+    groups.afterBackup = () -> groups.useTimerKeys(versionAfter);
+
+    assertEquals(exitCode, keelmq.run("backup", "create", temp.toString()));
+
+    assertEquals(List.of("g0", "g1", "g2"), groups.saved);
+    assertEquals(exitCode, keelmq.run("backup", "verify", temp.toString()));
+  }
+
   /** Queue 1 replaces queue 0. The head is -1 while the move is in progress. */
   @ParameterizedTest
   @CsvSource({"0, 1, 1", "-1, 1, 1", "0, -1, 0", "1, 1, 0"})
