@@ -10,6 +10,8 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.common.TimerProperties;
+import io.keelmq.v1.Message;
 import io.keelmq.v1.TransactionCheck;
 import io.keelmq.v1.log.HeardCheck;
 import java.nio.ByteBuffer;
@@ -40,6 +42,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A message that names a producer group is checked only by that group. The leader alone sends
  * such a check, and finds a producer at any broker.
+ *
+ * <p>The first broker group has the messages with timer keys, whose gRPC SDKs may know only other
+ * brokers. If the leader has no producer for such a message, it offers the check to those brokers.
  *
  * <p>A check that cannot be sent is dropped: the state machine repeats it. Thread-safe. The
  * replica's listener thread only queues checks; the reader threads read the message bodies.
@@ -82,6 +87,8 @@ public final class TransactionChecks {
   private final AtomicInteger waiting = new AtomicInteger();
   private final AtomicInteger rotation = new AtomicInteger();
   private volatile Optional<ProducerGroups> producerGroups = Optional.empty();
+  private volatile Optional<Function<TransactionCheck, CompletionStage<Boolean>>> otherBrokers =
+      Optional.empty();
 
   /**
    * @param place of this replica among the members of its group, from 0
@@ -108,6 +115,14 @@ public final class TransactionChecks {
 
   public void setProducerGroups(ProducerGroups groups) {
     producerGroups = Optional.of(groups);
+  }
+
+  /**
+   * @param offer gives a check to a producer at a broker without a replica of this group. It does
+   *     not block, and tells whether one got it
+   */
+  public void setOtherBrokers(Function<TransactionCheck, CompletionStage<Boolean>> offer) {
+    otherBrokers = Optional.of(offer);
   }
 
   /** Adds a producer until {@link #remove} is called with the same topics. */
@@ -138,7 +153,7 @@ public final class TransactionChecks {
   public void applied(List<Effect> effects) {
     for (Effect effect : effects) {
       if (effect instanceof Effect.CheckTransaction check
-          && (!producers.isEmpty() || asksGroups())) {
+          && (!producers.isEmpty() || asksGroups() || asksOtherBrokers())) {
         dispatch(check);
       }
     }
@@ -146,6 +161,10 @@ public final class TransactionChecks {
 
   private boolean asksGroups() {
     return producerGroups.isPresent() && replica.leadership().isLeader();
+  }
+
+  private boolean asksOtherBrokers() {
+    return otherBrokers.isPresent() && replica.leadership().isLeader();
   }
 
   private void dispatch(Effect.CheckTransaction check) {
@@ -180,7 +199,7 @@ public final class TransactionChecks {
               .map(Topic::name)
               .map(name -> producers.getOrDefault(name, List.of()))
               .orElse(List.of());
-      if (topic.isEmpty() || (all.isEmpty() && !asksGroups())) {
+      if (topic.isEmpty() || (all.isEmpty() && !asksGroups() && !asksOtherBrokers())) {
         return;
       }
       // The row is read now and not when the check was due: the message may be decided since, and a
@@ -222,17 +241,23 @@ public final class TransactionChecks {
   }
 
   private void send(TransactionCheck check, List<Asked> ofTopic, Runnable heard) {
-    boolean namesGroup =
-        !StoredRecord.split(check.getRecord()).get(0).head().getProducerGroup().isEmpty();
-    if (namesGroup ? !asksGroups() : ofTopic.isEmpty()) {
+    Message half = StoredRecord.split(check.getRecord()).get(0).head();
+    CompletionStage<Boolean> received;
+    if (!half.getProducerGroup().isEmpty()) {
+      if (!asksGroups()) {
+        return;
+      }
+      received = producerGroups.orElseThrow().ask(check);
+    } else if (!ofTopic.isEmpty()) {
+      received =
+          firstReady(ofTopic)
+              .map(producer -> producer.ask(check))
+              .orElseGet(() -> CompletableFuture.completedFuture(false));
+    } else if (TimerProperties.hasKey(half) && asksOtherBrokers()) {
+      received = otherBrokers.orElseThrow().apply(check);
+    } else {
       return;
     }
-    CompletionStage<Boolean> received =
-        namesGroup
-            ? producerGroups.orElseThrow().ask(check)
-            : firstReady(ofTopic)
-                .map(producer -> producer.ask(check))
-                .orElseGet(() -> CompletableFuture.completedFuture(false));
     var unused =
         received.thenAccept(
             got -> {

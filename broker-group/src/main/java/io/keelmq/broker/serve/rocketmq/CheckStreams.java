@@ -71,6 +71,17 @@ final class CheckStreams extends SdkProducersGrpc.SdkProducersImplBase {
         broker -> broker.map(other -> giveAt(other, request)).orElseGet(() -> giveHere(request)));
   }
 
+  /** Offers a check to any producer at the brokers that have no replica of this group. */
+  CompletableFuture<Boolean> giveWithoutReplica(TransactionCheck check) {
+    var request = GiveCheckRequest.newBuilder().setCheck(check).build();
+    List<HostPort> members = context.groups().members(context.group());
+    return CheckOffers.untilTaken(
+        check,
+        context.port().deliveries(),
+        context.groups().liveBrokers().stream().filter(other -> !members.contains(other)).toList(),
+        broker -> giveAt(broker.toString(), request));
+  }
+
   private CompletableFuture<Boolean> giveAt(String broker, GiveCheckRequest request) {
     return context
         .groups()
@@ -88,6 +99,15 @@ final class CheckStreams extends SdkProducersGrpc.SdkProducersImplBase {
         .orElseGet(() -> completedFuture(false));
   }
 
+  /** Each check of a message begins with the next producer, because one may never decide. */
+  private CompletableFuture<Boolean> giveToAny(TransactionCheck check) {
+    List<TelemetrySession> all =
+        producers.all().filter(stream -> stream.takesChecksOf(check.getTopic())).toList();
+    return all.isEmpty()
+        ? completedFuture(false)
+        : all.get(Math.floorMod(check.getCheck(), all.size())).ask(check);
+  }
+
   @Override
   public void giveCheck(GiveCheckRequest request, StreamObserver<GiveCheckResponse> caller) {
     ((ServerCallStreamObserver<GiveCheckResponse>) caller).setOnCancelHandler(() -> {});
@@ -98,7 +118,9 @@ final class CheckStreams extends SdkProducersGrpc.SdkProducersImplBase {
         };
     context.call(
         () -> {
-          var unused = giveHere(request).thenAccept(answer);
+          var unused =
+              (request.getClientId().isEmpty() ? giveToAny(request.getCheck()) : giveHere(request))
+                  .thenAccept(answer);
         },
         full -> answer.accept(false));
   }

@@ -46,6 +46,7 @@ final class RocketmqProtocol implements GrpcServers.Protocol {
     context.replica().onApplied(effects -> groups.liteNotices.send(context, effects));
     this.checkStreams =
         new CheckStreams(context, shared.identity().clientAddress(), groups.producers);
+    shared.checks().setOtherBrokers(checkStreams::giveWithoutReplica);
     this.service = new MessagingService(served, groups, shared, checkStreams, options, wall);
     this.definition = ServerInterceptors.intercept(service, Caller.reader());
     this.polls = new PollsService(served);

@@ -34,6 +34,10 @@ final class SessionsByClient {
     return sessions.getOrDefault(clientId, List.of());
   }
 
+  Stream<TelemetrySession> all() {
+    return sessions.values().stream().flatMap(List::stream);
+  }
+
   boolean isEmpty() {
     return sessions.isEmpty();
   }

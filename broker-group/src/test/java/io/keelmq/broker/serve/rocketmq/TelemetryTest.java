@@ -13,6 +13,7 @@ import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.rocketmq.v2.ClientType;
 import io.keelmq.rocketmq.v2.Code;
 import io.keelmq.rocketmq.v2.EndTransactionRequest;
@@ -337,6 +338,30 @@ class TelemetryTest {
 
     Message asked = stream.next().getRecoverOrphanedTransactionCommand().getMessage();
     assertEquals("m1", asked.getSystemProperties().getMessageId());
+  }
+
+  /** Node 2 is not a member, so it stands for a broker without a replica of the first group. */
+  @Test
+  void theLeaderOffersTheCheckOfATimerToABrokerWithoutAReplica() throws Exception {
+    cluster.close();
+    cluster = new ApiCluster(3, 3);
+    cluster.group.raised();
+    TestSdk.recordMembers(cluster, 2);
+    cluster.reportFirstGroup();
+    cluster.createTopic("tx", TopicType.TRANSACTION, 2);
+    Stream stream = producerStream(sdk(2));
+    sdk(1)
+        .send(
+            TestSdk.message("tx", "m", system -> system.setMessageType(MessageType.TRANSACTION))
+                .toBuilder()
+                .putUserProperties(TimerProperties.KEY, "A-17")
+                .build());
+
+    cluster.group.passTime(7_000);
+    cluster.group.apply(TestCommands.advanceTime());
+
+    assertTrue(stream.next().hasRecoverOrphanedTransactionCommand());
+    cluster.runUntil(() -> cluster.stats(0).checksAsked.sum() == 1);
   }
 
   /** Java's SDK would block one of its few threads for each stream with a check. */
