@@ -10,6 +10,7 @@ const MENU = [
   "Consumer groups",
   "Messages",
   "Dead letters",
+  "Follow a key",
   "Delayed and pending",
   "Brokers",
   "Connections",
@@ -273,6 +274,24 @@ async function useMessages() {
     await closed();
   }
   await sees("No message was found");
+  await followKey();
+}
+
+async function followKey() {
+  await go("topic?topic=undecided");
+  for (const properties of ["", "", "\nkeelmq.timer.cancel=true"]) {
+    await press("Send message");
+    await type("Body", "timeout");
+    await type("Delay", "1h");
+    await type("Properties", `keelmq.timer.key=${MARKUP}${properties}`);
+    await press("Send");
+    await closed();
+  }
+  await follow("Follow a key");
+  await type("Key", MARKUP);
+  await press("Follow");
+  await Promise.all([sees("has replaced it"), sees("has cancelled it")]);
+  await picture("follow");
 }
 
 async function useGroups() {

@@ -9,6 +9,7 @@ import { quotas, user, users } from "./pages/access.js";
 import { brokers } from "./pages/brokers.js";
 import { audit, connections, settings } from "./pages/servers.js";
 import { definitions } from "./pages/definitions.js";
+import { follow } from "./pages/follow.js";
 import { group } from "./pages/group.js";
 import { deadLetters, groups, pending, topics } from "./pages/lists.js";
 import { message } from "./pages/message.js";
@@ -28,6 +29,7 @@ const PAGES = new Map(
     group,
     messages,
     message,
+    follow,
     "dead-letters": deadLetters,
     pending,
     brokers,
@@ -45,6 +47,7 @@ const MENU = Object.entries({
   topics: "Topics",
   groups: "Consumer groups",
   messages: "Messages",
+  follow: "Follow a key",
   "dead-letters": "Dead letters",
   pending: "Delayed and pending",
   brokers: "Brokers",

@@ -159,7 +159,17 @@ interface Found extends Place {
     gzip: boolean;
     body: string;
   };
-  pending?: { heldId: string; count: number; half: boolean; dueMillis: number; checks: number };
+  pending?: {
+    heldId: string;
+    count: number;
+    half: boolean;
+    dueMillis: number;
+    checks: number;
+    timerKey: string;
+    cancelsTimer: boolean;
+    delayMillis: number;
+  };
+  ending?: { kind: string };
 }
 
 interface TopicLoss {
@@ -298,11 +308,17 @@ interface Answers {
       attempt: number;
       filters: string;
       reason: string;
+      byMessageId: string;
     }[];
     standings: { consumerGroup: string; state: string; reason: string }[];
     notes: string[];
   };
   search: { topic: string; key: string; messageId: string; position?: object; fromMillis: number; toMillis: number };
+  follow: {
+    messages: { found: Found; explanation: Answers["explain"] }[];
+    notes: string[];
+    unreachableGroups: string[];
+  };
   access: { users: AccessUser[]; quotas: { subject: string }[] };
   quotas: { rows: QuotaUse[]; silent: string[] };
   definitions: { lines: string[]; warnings: string[] };

@@ -41,6 +41,7 @@ import { letterVerbs, onLetters } from "./letters.js";
 
 const SHOWN_BYTES = 256 << 10;
 const GONE = "This dead letter is gone. It was redelivered, discarded or deleted.";
+const TIMER_KEY = "keelmq.timer.key";
 
 /** @type {Page} */
 export function message(params) {
@@ -59,7 +60,7 @@ export function message(params) {
     }
     const { found, baseline, forms, truncated } = (loaded ??= await read(params));
     const [{ events, standings, notes }, may, verbs] = await Promise.all([
-      ask("explain", { found: { ...found, message: undefined } }),
+      ask("explain", { found: { ...found, message: { messageId: found.message.messageId } } }),
       ask("topic-rights", { topic }),
       letterVerbs(topic),
     ]);
@@ -162,6 +163,9 @@ async function read(params) {
   };
 }
 
+/** @param {string} key */
+const keyLink = (key) => html`<a href=${address("follow", { key })}>${key}</a> `;
+
 /** @param {Found} found */
 function facts(found) {
   const { topic, queue, offset, storedMillis, bodyBytes, source, message, pending } = found;
@@ -176,7 +180,8 @@ function facts(found) {
     Stored: time(storedMillis),
     Created: message.bornTimeMillis && time(message.bornTimeMillis),
     Producer: message.bornHost,
-    Keys: message.keys.join(" "),
+    Keys: message.keys.length && message.keys.map(keyLink),
+    "Timer key": message.properties[TIMER_KEY] && keyLink(message.properties[TIMER_KEY]),
     Tag: message.tag,
     "Message group": message.messageGroup,
     Size: size(bodyBytes) + (message.gzip ? ", compressed" : ""),
@@ -197,11 +202,12 @@ function facts(found) {
 }
 
 /** @param {Answers["explain"]["events"][number]} event */
-function step({ kind, timeMillis, consumerGroup, clientId, attempt, filters, reason }) {
+export function step({ kind, timeMillis, consumerGroup, clientId, attempt, filters, reason, byMessageId }) {
   const details = [
     consumerGroup,
     attempt && `attempt ${attempt}`,
     clientId && `client ${clientId}`,
+    byMessageId && `by ${byMessageId}`,
     filters && `no match for ${filters}`,
     kind === "DEAD_LETTERED" && reasonWords(reason),
   ];

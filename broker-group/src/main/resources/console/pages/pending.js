@@ -10,7 +10,14 @@ const MAX_CALLS = 30;
 
 /** @param {Found} found */
 export const waitsFor = ({ pending }) =>
-  pending?.half ? `its transaction (checks: ${pending.checks})` : time(pending?.dueMillis ?? 0);
+  (pending?.half ? `its transaction (checks: ${pending.checks})` : time(pending?.dueMillis ?? 0)) +
+  (pending?.timerKey ? `, ${pending.cancelsTimer ? "to cancel the " : ""}timer key ${pending.timerKey}` : "");
+
+/** What a commit does to a half message. @param {Found["pending"]} half */
+const committed = (half) =>
+  half?.cancelsTimer
+    ? "not delivered, and cancels the timer with its key"
+    : `delivered${half?.delayMillis ? " after its delay" : ""}${half?.timerKey ? ", and replaces the timer with its key" : ""}`;
 
 /** @param {Found} found @param {Found[]} rows the search's result, in its order */
 export function pendingLink(found, rows) {
@@ -47,7 +54,7 @@ export function decisions({ topic, message, pending }, changed) {
       action(verb, () =>
         dialog(
           `${verb} ${message.messageId}`,
-          html`<p>${subject} ${name === "commit" ? "delivered" : "deleted"}.</p>`,
+          html`<p>${subject} ${name === "commit" ? committed(pending) : "deleted"}.</p>`,
           verb,
           async () => {
             await call(name, { topic, id: pending?.heldId });

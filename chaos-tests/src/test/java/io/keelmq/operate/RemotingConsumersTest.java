@@ -66,6 +66,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -474,6 +475,52 @@ class RemotingConsumersTest {
       assertEquals("0b", canary.read(0, "topic", retries).body());
       assertEquals("1b", canary.read(0, "topic", retries, "queueId", "1").body());
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void explainNamesTheFilterAndTheOffsetThatAMessageWaitsBehind(boolean relayed)
+      throws IOException {
+    try (var reader = new Reader(0, topic(relayed, "a", "b", "a", "a"))) {
+      reader.joined("CLUSTERING", "a").lock();
+      reader.ask(SET_OFFSET, reader.fields("commitOffset", "2"));
+
+      await()
+          .atMost(DEADLINE)
+          .untilAsserted(
+              () -> {
+                assertHas(explain(reader, "id0"), "it has consumed the message");
+                assertHas(explain(reader, "id1"), "consumers matches it (a). So it was skipped");
+                assertHas(explain(reader, "id2"), "It is the first message of its queue");
+                assertHas(explain(reader, "id3"), "It waits behind offset 2");
+                assertHas(explain(reader, "id3"), "Client client0 consumes that queue in order");
+              });
+    }
+  }
+
+  @Test
+  void explainShowsEachFailedAttemptOfAMessageThatWasSentBack() throws IOException {
+    try (var reader = new Reader(0, topic(false, "a"))) {
+      String retries = "%RETRY%" + reader.group;
+      reader.sendBack(reader.read(0));
+      reader.ask(SET_OFFSET, reader.fields("commitOffset", "1"));
+      reader.sendBack(reader.read(0, "topic", retries), "delayLevel", "-1");
+
+      assertEquals(
+          List.of("returned 1", "dead_lettered 2"),
+          Pattern.compile("(returned|dead_lettered)[^}]*?attempt\":(\\d)")
+              .matcher(
+                  keelmq("message", "explain", "id0", "-o", "json", "--topic", reader.topic)
+                      .succeeded()
+                      .toString())
+              .results()
+              .map(event -> event.group(1) + " " + event.group(2))
+              .toList());
+    }
+  }
+
+  private static String explain(Reader reader, String id) {
+    return keelmq("message", "explain", id, "--topic", reader.topic).succeeded().toString();
   }
 
   @Test

@@ -1,12 +1,14 @@
 package io.keelmq.operate;
 
 import static io.keelmq.operate.Operator.DEADLINE;
+import static io.keelmq.operate.Operator.assertHas;
 import static io.keelmq.operate.Operator.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.client.Consumer;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.Producer;
 import io.keelmq.client.Reader;
@@ -16,13 +18,19 @@ import io.keelmq.client.TransactionDecision;
 import io.keelmq.embedded.KeelExtension;
 import io.keelmq.v1.AlterTopicRequest;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.ConsumerGroup;
+import io.keelmq.v1.ConsumerGroupKind;
+import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -98,6 +106,88 @@ class TimerClientTest {
       assertEquals(Code.ILLEGAL_DELIVERY_TIME, refused.code());
     }
     assertEquals(List.of("plain"), stored("refusing"));
+  }
+
+  @Test
+  void explainFollowsAllMessagesOfAKeyInAllTopics() throws Exception {
+    createTopic("order");
+    createTopic("timeout");
+    var group = ConsumerGroup.newBuilder().setConsumerGroup("billing").setMaxAttempts(1);
+    KEEL.client().admin().createConsumerGroup(group.setKind(ConsumerGroupKind.LEASE).build());
+    try (Producer producer = producer().open();
+        Consumer consumer =
+            KEEL.client()
+                .consumer()
+                .group("billing")
+                .topic("order")
+                .listener(
+                    message -> {
+                      throw new IOException("card refused");
+                    })
+                .open()) {
+      producer.rollback(producer.sendHalfSync(ofOrder("undone").build())).join();
+      producer.recall(producer.sendSync(ofOrder("recalled").delay(HOUR).build())).join();
+      producer.sendSync(ofOrder("failing").build());
+      producer.sendHalfSync(ofOrder("undecided").build());
+      for (String id : List.of("first", "second")) {
+        producer.sendSync(timer("timeout", "A-17", "").messageId(id).delay(HOUR).build());
+      }
+      for (String id : List.of("paid", "late")) {
+        producer.sendSync(
+            OutgoingMessage.builder("timeout").messageId(id).cancelTimer("A-17").build());
+      }
+      producer.sendSync(timer("timeout", "A-17", "").messageId("due").build());
+      eventually(() -> assertEquals(1, stored("timeout").size()));
+      producer.sendSync(timer("timeout", "A-17", "").messageId("waiting").delay(HOUR).build());
+      producer.sendSync(timer("timeout", "other", "").messageId("other").delay(HOUR).build());
+
+      eventually(
+          () ->
+              assertEquals(
+                  Map.of(
+                      "undone", "STORED ROLLED_BACK",
+                      "recalled", "STORED RECALLED",
+                      "failing", "STORED DELIVERED RETURNED DEAD_LETTERED",
+                      "undecided", "STORED",
+                      "first", "STORED REPLACEDsecond",
+                      "second", "STORED CANCELLEDpaid",
+                      "late", "STORED NOTHING_CANCELLED",
+                      "due", "STORED",
+                      "waiting", "STORED"),
+                  eventsOf("A-17")));
+      assertEquals(1, consumer.stats().deliveredMessages());
+    }
+
+    assertHas(
+        Operator.keelmq(KEEL.endpoints(), "message explain --key A-17"),
+        "Message paid has cancelled it",
+        "Its dead letter says: java.io.IOException: card refused",
+        "Its timer key is A-17");
+    assertHas(
+        Operator.keelmq(KEEL.endpoints(), "message explain --key A-17 --topic timeout -o json"),
+        "\"by_message_id\":\"second\"",
+        "{\"found\":5,\"complete\":true");
+    assertHas(Operator.keelmq(KEEL.endpoints(), "message explain undone"), "was rolled back");
+    for (String id : List.of("second", "paid")) {
+      assertHas(
+          Operator.keelmq(KEEL.endpoints(), "message explain " + id), "second: topic timeout");
+    }
+  }
+
+  private static OutgoingMessage.Builder ofOrder(String id) {
+    return OutgoingMessage.builder("order").key("A-17").messageId(id);
+  }
+
+  private static Map<String, String> eventsOf(String key) {
+    var search = FindMessagesRequest.newBuilder().setKey(key).build();
+    return KEEL.client().inspector().follow(search, () -> true).getMessagesList().stream()
+        .collect(
+            Collectors.toMap(
+                each -> each.getFound().getMessage().getMessageId(),
+                each ->
+                    each.getExplanation().getEventsList().stream()
+                        .map(event -> event.getKind() + event.getByMessageId())
+                        .collect(Collectors.joining(" "))));
   }
 
   private static void createTopic(String name) {

@@ -12,7 +12,9 @@ import io.keelmq.v1.SearchPosition;
 import io.keelmq.v1.SeekEffect;
 import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.TopicLoss;
+import io.keelmq.v1.Trail;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -37,6 +39,18 @@ public interface Inspector {
   FindMessagesResponse find(FindMessagesRequest request);
 
   Explanation explain(FoundMessage message);
+
+  /**
+   * Finds and explains the messages with a key, a timer key or an id. It includes those that are
+   * pending, and those that were replaced, cancelled or rolled back while the history lasts.
+   *
+   * @param search with either a key or a message id. Without a topic, all topics are searched. The
+   *     search ends when it has {@code max} messages, by default 100
+   * @param proceed asked between the calls. If it says no, the result is not complete
+   */
+  default Trail follow(FindMessagesRequest search, BooleanSupplier proceed) {
+    throw new UnsupportedOperationException("this inspector cannot follow keys");
+  }
 
   /**
    * As {@link Admin#describeConsumerGroup}, but it answers for the broker groups that it reaches,

@@ -72,6 +72,11 @@ public record TimerProperties(String key, boolean cancels, long delayMillis) {
     return message.getPropertiesCount() > 0 && message.containsProperties(KEY);
   }
 
+  /** Whether a search for a key finds a message: by one of its keys, or by its timer key. */
+  public static boolean isFoundBy(String key, List<String> keys, Map<String, String> properties) {
+    return keys.contains(key) || key.equals(properties.get(KEY));
+  }
+
   public boolean hasKey() {
     return !key.isEmpty();
   }

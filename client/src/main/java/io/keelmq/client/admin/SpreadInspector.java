@@ -7,6 +7,7 @@ import io.keelmq.client.admin.SpreadQueries.Reached;
 import io.keelmq.client.route.Calls;
 import io.keelmq.client.route.ClientCore;
 import io.keelmq.common.Activities;
+import io.keelmq.common.ResourceNames;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.ActivityPosition;
 import io.keelmq.v1.BrokerGroupRoute;
@@ -18,17 +19,15 @@ import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.GetActivityRequest;
-import io.keelmq.v1.HeldMessage;
 import io.keelmq.v1.InspectGrpc;
-import io.keelmq.v1.MessageEvent;
 import io.keelmq.v1.MessageStanding;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.SearchPosition;
 import io.keelmq.v1.SeekEffect;
 import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.TopicLoss;
+import io.keelmq.v1.Trail;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -37,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 
 /** Asks the broker groups at once, and joins their answers. Immutable. */
 public record SpreadInspector(ClientCore core, Duration timeout) implements Inspector {
@@ -44,6 +44,9 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
 
   /** Each answer may have several MiB. */
   private static final int SEARCHES_AT_ONCE = 4;
+
+  /** The consumer groups whose members one explanation asks for. */
+  private static final int MAX_ASKED_GROUPS = 20;
 
   private static final int MAX_FOUND_BYTES = 2 << 20;
 
@@ -230,7 +233,7 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
   @Override
   public Explanation explain(FoundMessage message) {
     if (message.hasPending()) {
-      return explainPending(message);
+      return PendingExplanation.of(message);
     }
     var request =
         ExplainMessageRequest.newBuilder()
@@ -238,12 +241,59 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
             .setQueue(message.getQueue())
             .setOffset(message.getOffset())
             .build();
-    Explanation.Builder explanation = explain(request).toBuilder();
+    Explanation.Builder explanation = withMembers(request, explain(request)).toBuilder();
     for (MessageStanding.Builder standing : explanation.getStandingsBuilderList()) {
       awaited(message.getTopic(), standing.getAwaits())
+          .or(() -> lastError(message, standing.build()))
           .ifPresent(more -> standing.setReason(standing.getReason() + " " + more));
     }
     return explanation.build();
+  }
+
+  @Override
+  public Trail follow(FindMessagesRequest search, BooleanSupplier proceed) {
+    return new MessageTrails(this, queries(), search, proceed).follow();
+  }
+
+  /** Asks again if the broker group needs the Remoting consumers, which another one may know. */
+  private Explanation withMembers(ExplainMessageRequest request, Explanation without) {
+    ExplainMessageRequest.Builder again = request.toBuilder();
+    try {
+      for (MessageStanding standing : without.getStandingsList()) {
+        if (standing.getWantsMembers() && again.getMembersCount() < MAX_ASKED_GROUPS) {
+          String group = standing.getConsumerGroup();
+          again.putMembers(group, queries().pullingMembers(group));
+        }
+      }
+      return again.getMembersCount() == 0 ? without : explain(again.build());
+    } catch (Unavailable | RequestRejected e) {
+      return without.toBuilder()
+          .addNotes("The consumers of its groups are not known: " + e.getMessage())
+          .build();
+    }
+  }
+
+  /** What the consumer or the operator has said about the dead letter of a message. */
+  private Optional<String> lastError(FoundMessage message, MessageStanding standing) {
+    String id = message.getMessage().getMessageId();
+    if (standing.getState() != MessageStanding.State.DEAD_LETTERED || id.isEmpty()) {
+      return Optional.empty();
+    }
+    var letters =
+        FindMessagesRequest.newBuilder()
+            .setTopic(ResourceNames.DEAD_LETTERS + standing.getConsumerGroup())
+            .setMessageId(id)
+            .setMaxBodyBytes(0);
+    try {
+      return find(letters.build()).getMessagesList().stream()
+          .map(FoundMessage::getSource)
+          .filter(source -> MessageTrails.isAt(message, source) && !source.getLastError().isEmpty())
+          .map(source -> "Its dead letter says: " + source.getLastError())
+          .reduce((older, newer) -> newer);
+    } catch (Unavailable | RequestRejected e) {
+      // The standing is true without it, and the caller may have no right on the dead letters.
+      return Optional.empty();
+    }
   }
 
   /** Asks the earlier queues, oldest first, which of their messages comes first. */
@@ -282,27 +332,5 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
             Calls.Repeat.QUERY,
             queries().groupOf(request.getTopic(), request.getQueue()),
             timeout);
-  }
-
-  private static Explanation explainPending(FoundMessage message) {
-    HeldMessage held = message.getPending();
-    Instant due = Instant.ofEpochMilli(held.getDueMillis());
-    String reason =
-        held.getHalf()
-            ? "Its transaction is undecided. Producers have received %d of %d checks, and the next one is at %s. `keelmq tx resolve %s --topic %s --commit` delivers it."
-                .formatted(
-                    held.getHeardChecks(),
-                    held.getChecks(),
-                    due,
-                    held.getHeldId(),
-                    message.getTopic())
-            : "It is delayed until %s.".formatted(due);
-    return Explanation.newBuilder()
-        .addEvents(
-            MessageEvent.newBuilder()
-                .setKind(MessageEvent.Kind.STORED)
-                .setTimeMillis(message.getStoredMillis()))
-        .addNotes(reason)
-        .build();
   }
 }

@@ -30,6 +30,7 @@ import io.keelmq.v1.GroupMember;
 import io.keelmq.v1.ImportOffsetsRequest;
 import io.keelmq.v1.ImportOffsetsResponse;
 import io.keelmq.v1.ListConsumersRequest;
+import io.keelmq.v1.ListConsumersResponse;
 import io.keelmq.v1.ListTopicsRequest;
 import io.keelmq.v1.MissedMessages;
 import io.keelmq.v1.QueueProgress;
@@ -381,6 +382,13 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
   }
 
   /** A consumer of a spread topic is connected to each of its groups, and is one member. */
+  /** The members of a group of kind offset, which only the first broker group knows. */
+  ListConsumersResponse pullingMembers(String consumerGroup) {
+    var request = ListConsumersRequest.newBuilder().setConsumerGroup(consumerGroup).build();
+    return core.calls()
+        .await(StreamsGrpc.getListConsumersMethod(), request, Calls.Repeat.QUERY, "", timeout);
+  }
+
   private Collection<GroupMember> members(String consumerGroup) {
 
     var request = ListConsumersRequest.newBuilder().setConsumerGroup(consumerGroup).build();

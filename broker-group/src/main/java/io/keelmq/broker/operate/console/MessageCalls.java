@@ -11,6 +11,7 @@ import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
+import io.keelmq.v1.Trail;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -20,6 +21,9 @@ import java.util.function.Supplier;
 /** The forms that search and send messages. Thread-safe; the calls block. */
 record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
   private static final String CLIENT_ID = "keelmq-console";
+
+  /** A search over many topics must not keep one of the console's threads for long. */
+  private static final long FOLLOW_MILLIS = 10_000;
 
   /**
    * The request for a search form. The page keeps it, so that a time such as -10m does not move.
@@ -45,6 +49,15 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
     }
     offset.ifPresent(from -> search.getPositionBuilder().putOffsets(search.getQueue(), from));
     return search.build();
+  }
+
+  Trail follow(Arguments given) {
+    long endMillis = wall.millis() + FOLLOW_MILLIS;
+    var search =
+        FindMessagesRequest.newBuilder()
+            .setTopic(given.text("topic").strip())
+            .setKey(given.text("key").strip());
+    return client.get().inspector().follow(search.build(), () -> wall.millis() < endMillis);
   }
 
   /**

@@ -13,11 +13,12 @@ import java.util.LongSummaryStatistics;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
- * What has happened to messages in consumer groups. The log has only the commands, so every replica
- * records their results as it applies them, in a ring of files. The oldest file goes first, and a
- * crash can lose the last seconds.
+ * What has happened to messages in consumer groups, and to those that have ended while pending. The
+ * log has only the commands, so every replica records their results as it applies them, in a ring
+ * of files. The oldest file goes first, and a crash can lose the last seconds.
  *
  * <p>One thread at a time may append; any thread may search.
  */
@@ -48,16 +49,11 @@ final class DeliveryHistory {
     this.maxBytes = maxBytes;
   }
 
-  /**
-   * @param filters gives the filters of a consumer group as text
-   */
-  void append(List<Effect.Stepped> steps, Function<Subscription, String> filters) {
-    if (maxBytes == 0 || steps.isEmpty()) {
+  void append(List<HistoryBlock.Entry> entries) {
+    if (maxBytes == 0 || entries.isEmpty()) {
       return;
     }
-    var block = HistoryBlock.newBuilder();
-    steps.forEach(step -> block.addEntries(entry(step, filters)));
-    byte[] bytes = block.build().toByteArray();
+    byte[] bytes = HistoryBlock.newBuilder().addAllEntries(entries).build().toByteArray();
     if (current.isEmpty() || position >= maxBytes / FILES_IN_RING) {
       beginFile();
     }
@@ -66,8 +62,10 @@ final class DeliveryHistory {
     }
   }
 
-  private static HistoryBlock.Entry entry(
-      Effect.Stepped step, Function<Subscription, String> filters) {
+  /**
+   * @param filters gives the filters of a consumer group as text
+   */
+  static HistoryBlock.Entry entry(Effect.Stepped step, Function<Subscription, String> filters) {
     var entry =
         HistoryBlock.Entry.newBuilder()
             .setTopicId(step.at().topicId())
@@ -112,6 +110,11 @@ final class DeliveryHistory {
 
   /** Searches back to the time at which the message was stored, or until it is late. */
   Found of(KeyIndex.QueueId queue, long offset, long storedMillis, BooleanSupplier isLate) {
+    return search(entry -> concerns(entry, queue, offset), storedMillis, isLate);
+  }
+
+  /** Searches back to a log time, or until it is late. */
+  Found search(Predicate<HistoryBlock.Entry> isWanted, long fromMillis, BooleanSupplier isLate) {
     // A restarted replica applies some entries again, so a set removes the repeats.
     var found = new LinkedHashSet<HistoryBlock.Entry>();
     var times = new LongSummaryStatistics();
@@ -121,12 +124,12 @@ final class DeliveryHistory {
         at += BlockFolder.HEADER_BYTES + block.get().length;
         for (HistoryBlock.Entry entry : parse(block.get())) {
           times.accept(entry.getEvent().getTimeMillis());
-          if (found.size() < MAX_EVENTS && concerns(entry, queue, offset)) {
+          if (found.size() < MAX_EVENTS && isWanted.test(entry)) {
             found.add(entry.toBuilder().clearRanges().build());
           }
         }
       }
-      if (times.getMin() < storedMillis || isLate.getAsBoolean()) {
+      if (times.getMin() < fromMillis || isLate.getAsBoolean()) {
         break;
       }
     }

@@ -15,6 +15,8 @@ import io.keelmq.v1.Activity;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ExplainMessageRequest;
 import io.keelmq.v1.Explanation;
+import io.keelmq.v1.FindEndedRequest;
+import io.keelmq.v1.FindEndedResponse;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.GetActivityRequest;
@@ -100,6 +102,16 @@ final class InspectService extends InspectGrpc.InspectImplBase {
         RequestChecks.topic(request.getTopic()),
         caller,
         isLate -> group.explain(request, isLate));
+  }
+
+  @Override
+  public void findEnded(FindEndedRequest request, StreamObserver<FindEndedResponse> caller) {
+    serve(
+        InspectGrpc.getFindEndedMethod(),
+        request,
+        EndedMessages.check(request),
+        caller,
+        isLate -> group.findEnded(request, isLate));
   }
 
   @Override

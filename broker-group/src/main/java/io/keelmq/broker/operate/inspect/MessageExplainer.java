@@ -2,6 +2,7 @@ package io.keelmq.broker.operate.inspect;
 
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.serve.consume.DeliveryPlanners;
+import io.keelmq.broker.serve.read.MessageFilter;
 import io.keelmq.broker.serve.read.MessageGroupHash;
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.read.RecordHead;
@@ -11,6 +12,8 @@ import io.keelmq.broker.state.machine.RetryView;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.FilterText;
+import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.Spread;
@@ -28,18 +31,23 @@ import io.keelmq.v1.DeadLetterReason;
 import io.keelmq.v1.EarlierMessages;
 import io.keelmq.v1.ExplainMessageRequest;
 import io.keelmq.v1.Explanation;
+import io.keelmq.v1.GroupMember;
 import io.keelmq.v1.HistoryBlock;
+import io.keelmq.v1.ListConsumersResponse;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.MessageEvent;
 import io.keelmq.v1.MessageStanding;
 import io.keelmq.v1.MessageStanding.State;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * One ExplainMessage call. Events come from the history, and reasons from the replicated state. For
@@ -64,7 +72,9 @@ final class MessageExplainer {
   private final long offset;
   private final StoredRun run;
   private final Message message;
+  private final RecordHead record;
   private final long messageGroupHash;
+  private final Map<String, ListConsumersResponse> members;
 
   MessageExplainer(Replica replica, DeliveryPlanners planners, ExplainMessageRequest request)
       throws ReadStarts.InvalidRequest, RunRecords.NotReadable {
@@ -88,7 +98,8 @@ final class MessageExplainer {
                             .formatted(queue, offset)));
     var records = new RunRecords(replica.log());
     records.seek(run, offset);
-    RecordHead record = records.next();
+    this.record = records.next();
+    this.members = request.getMembersMap();
     this.message = MessageSearch.parse(record);
     this.messageGroupHash = record.messageGroupHash();
   }
@@ -178,8 +189,14 @@ final class MessageExplainer {
     // The history has log times.
     Timeline timeline = state.timeline();
     long storedMillis = timeline.logMillis(run.timeMillis());
+    // The attempts of a retry are in the history of its original, which is older.
+    StateRecords.Source original = original();
     DeliveryHistory.Found found =
-        history.of(new KeyIndex.QueueId(topic.id(), queue), offset, storedMillis, isLate);
+        history.of(
+            new KeyIndex.QueueId(original.topicId(), original.queue()),
+            original.offset(),
+            original.topicId() == topic.id() ? storedMillis : Long.MIN_VALUE,
+            isLate);
     var lastEvents = new HashMap<Long, MessageEvent>();
     for (HistoryBlock.Entry entry : found.entries()) {
       lastEvents.put(entry.getGroupId(), entry.getEvent());
@@ -192,6 +209,12 @@ final class MessageExplainer {
                       .map(ConsumerGroup::name)
                       .orElse("(deleted)")));
     }
+    // A retry is stored after the attempts that have caused it.
+    List<MessageEvent> events =
+        answer.getEventsList().stream()
+            .sorted(Comparator.comparingLong(MessageEvent::getTimeMillis))
+            .toList();
+    answer.clearEvents().addAllEvents(events);
     for (ConsumerGroup group : state.consumersOf(topic.id())) {
       if (answer.getStandingsCount() >= LEAST_GROUPS && isLate.getAsBoolean()) {
         answer.addNotes("There was no time for all consumer groups.");
@@ -199,7 +222,9 @@ final class MessageExplainer {
       }
       MessageEvent last = lastEvents.getOrDefault(group.id(), MessageEvent.getDefaultInstance());
       answer.addStandings(
-          (group.kind() == ConsumptionKind.LEASE ? inLeaseGroup(group, last) : inOffsetGroup(group))
+          (group.kind() == ConsumptionKind.LEASE
+                  ? inLeaseGroup(group, last)
+                  : inOffsetGroup(group, last))
               .setConsumerGroup(group.name()));
     }
     if (state.finishedLetters(topic, queue).contains(offset)) {
@@ -218,13 +243,17 @@ final class MessageExplainer {
     return answer.build();
   }
 
-  private MessageStanding.Builder inOffsetGroup(ConsumerGroup group) {
+  private StateRecords.Source original() {
+    return run.source()
+        .filter(any -> state.isRetryTopic(topic))
+        .map(first -> first.plus(offset - run.firstOffset()))
+        .orElse(new StateRecords.Source(topic.id(), queue, offset));
+  }
+
+  private MessageStanding.Builder inOffsetGroup(ConsumerGroup group, MessageEvent last) {
     RetryView retries = state.retries(group.name());
     boolean isRetry = retries.hasMarksIn(topic);
-    StateRecords.Source original =
-        run.source()
-            .filter(any -> isRetry)
-            .orElse(new StateRecords.Source(topic.id(), queue, offset));
+    StateRecords.Source original = original();
     Optional<RetryView.Standing> failed =
         retries.of(original.topicId(), original.queue(), original.offset());
     if (failed.isPresent()) {
@@ -239,13 +268,107 @@ final class MessageExplainer {
             .mapToLong(StateRecords.Progress::committedOffset)
             .findAny()
             .orElse(0);
-    return committed > offset
-        ? standing(State.DONE, "The group has committed offset " + committed + ".")
-        : standing(
-            State.QUEUED,
-            "The group has committed offset "
-                + committed
-                + ". It is of kind offset: Remoting consumers and readers continue there, and consumers that need leases are refused.");
+    if (committed > offset && last.getKind() == MessageEvent.Kind.RETURNED) {
+      return standing(
+          State.DONE,
+          "Attempt %d has failed. Its retry was consumed, unless a reset or purge has dropped it."
+              .formatted(last.getAttempt()));
+    }
+    if (committed > offset && last.getKind() == MessageEvent.Kind.DEAD_LETTERED) {
+      return deadLettered(group, last.getReason());
+    }
+    Optional<List<GroupMember>> connected =
+        Optional.ofNullable(members.get(group.name()))
+            .map(
+                all ->
+                    all.getMembersList().stream()
+                        .filter(member -> isRetry || member.getTopic().equals(topic.name()))
+                        .toList());
+    return connected
+        .filter(any -> !isRetry)
+        .flatMap(all -> unwanted(all, committed > offset))
+        .orElseGet(() -> byOffset(group, committed, connected))
+        .setWantsMembers(connected.isEmpty());
+  }
+
+  /** Present if the group has consumers, and the filter of none of them matches. */
+  private Optional<MessageStanding.Builder> unwanted(List<GroupMember> connected, boolean isPast) {
+    List<FilterText> filters =
+        connected.stream()
+            .map(
+                member ->
+                    new FilterText(
+                        member.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG,
+                        member.getFilter()))
+            .distinct()
+            .limit(Limits.MAX_FILTERS_PER_GROUP)
+            .toList();
+    if (filters.isEmpty() || filters.stream().anyMatch(this::mayMatch)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        standing(
+            State.FILTERED,
+            "No filter of the group's consumers matches it (%s). %s"
+                .formatted(
+                    joined(filters.stream()),
+                    isPast
+                        ? "So it was skipped, unless they had other filters then."
+                        : "So it is skipped when they reach it.")));
+  }
+
+  private boolean mayMatch(FilterText filter) {
+    try {
+      return record.isTakenBy(MessageFilter.of(filter));
+    } catch (ReadStarts.InvalidRequest invalid) {
+      // A consumer with such a filter skips nothing, because it cannot read.
+      return true;
+    }
+  }
+
+  /**
+   * @param connected empty if the members are not known
+   */
+  private MessageStanding.Builder byOffset(
+      ConsumerGroup group, long committed, Optional<List<GroupMember>> connected) {
+    if (committed > offset) {
+      return standing(
+          State.DONE,
+          "The group has committed offset %d. So it has consumed the message, unless it began or was reset after it."
+              .formatted(committed));
+    }
+    if (group.paused()) {
+      return standing(State.QUEUED, "The group is paused.");
+    }
+    long first = Math.max(committed, state.bounds(topic.id(), queue).firstOffset());
+    String waits =
+        first == offset
+            ? "It is the first message of its queue that the group has not finished."
+            : "It waits behind offset %d, the first of its queue that the group has not finished."
+                .formatted(first);
+    if (connected.filter(List::isEmpty).isPresent()) {
+      return standing(
+          State.NO_CONSUMER,
+          waits
+              + " No Remoting consumer is connected. The group is of kind offset, so only those and readers can use it.");
+    }
+    return state
+        .lock(group.name(), topic.name(), queue)
+        .filter(lock -> lock.deadlineMillis() > state.applied().timeMillis())
+        .map(
+            lock ->
+                standing(
+                    first == offset ? State.LEASED : State.MESSAGE_GROUP_LOCKED,
+                    waits
+                        + " Client "
+                        + lock.owner().clientId()
+                        + " consumes that queue in order."))
+        .orElseGet(
+            () ->
+                standing(
+                    State.QUEUED,
+                    waits
+                        + " A consumer may have processed it already, because commits follow later."));
   }
 
   private static MessageStanding.Builder sentBack(ConsumerGroup group, RetryView.Standing retry) {
@@ -484,10 +607,11 @@ final class MessageExplainer {
   }
 
   static String text(List<StateRecords.GroupFilter> filters) {
-    String all =
-        filters.stream()
-            .map(filter -> filter.text().expression())
-            .collect(Collectors.joining("; "));
+    return joined(filters.stream().map(StateRecords.GroupFilter::text));
+  }
+
+  private static String joined(Stream<FilterText> filters) {
+    String all = filters.map(FilterText::expression).collect(Collectors.joining("; "));
     return all.length() > MAX_FILTER_CHARS ? all.substring(0, MAX_FILTER_CHARS) + "..." : all;
   }
 

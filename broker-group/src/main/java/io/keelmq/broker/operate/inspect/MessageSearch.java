@@ -314,6 +314,13 @@ final class MessageSearch {
     Optional<HeldId> after =
         HeldName.parse(request.getPosition().getHeldIdsOrDefault(context.group(), ""))
             .map(HeldName::id);
+    // The timer of a key comes first, because it is found without a scan.
+    Optional<StateRecords.HeldRun> timer =
+        request.getKey().isEmpty() ? Optional.empty() : state.timer(topic.id(), request.getKey());
+    if (timer.isPresent() && after.isEmpty()) {
+      search(timer.get());
+      answer.getPositionBuilder().putHeldIds(context.group(), HeldId.NONE.toString());
+    }
     List<StateRecords.HeldRun> page;
     do {
       page = state.held(topic.id(), after, PENDING_PAGE);
@@ -321,10 +328,7 @@ final class MessageSearch {
         if (isFull() || (answer.hasPosition() && isLate.getAsBoolean())) {
           return false;
         }
-        long millis = held.run().timeMillis();
-        if (isWanted(held.queue())
-            && millis >= request.getFromMillis()
-            && (request.getToMillis() == 0 || millis < request.getToMillis())) {
+        if (timer.isEmpty() || !timer.get().id().equals(held.id())) {
           search(held);
         }
         after = Optional.of(held.id());
@@ -336,6 +340,12 @@ final class MessageSearch {
 
   /** A position cannot point into a pending run, so only the limit on bytes ends one early. */
   private void search(StateRecords.HeldRun held) throws RunRecords.NotReadable {
+    long millis = held.run().timeMillis();
+    if (!isWanted(held.queue())
+        || millis < request.getFromMillis()
+        || (request.getToMillis() != 0 && millis >= request.getToMillis())) {
+      return;
+    }
     HeldMessage.Builder pending = ReplyMapper.held(held, context.heldName(held.id()));
     records.seek(held.run(), held.run().firstOffset());
     for (int i = 0; i < held.run().count() && answerBytes < 4 * MAX_ANSWER_BYTES; i++) {

@@ -24,9 +24,12 @@ import io.keelmq.v1.Backlog;
 import io.keelmq.v1.Election;
 import io.keelmq.v1.ExplainMessageRequest;
 import io.keelmq.v1.Explanation;
+import io.keelmq.v1.FindEndedRequest;
+import io.keelmq.v1.FindEndedResponse;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.GetActivityRequest;
+import io.keelmq.v1.HistoryBlock;
 import io.keelmq.v1.PreviewTopicChangeRequest;
 import io.keelmq.v1.Problem;
 import io.keelmq.v1.SeekEffect;
@@ -36,6 +39,7 @@ import io.keelmq.v1.TopicLoss;
 import io.keelmq.v1.TopicType;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -68,6 +72,7 @@ final class ReplicaInspection {
   private final BlockFolder historyFiles;
   private final KeyIndex index;
   private final DeliveryHistory history;
+  private final EndedMessages ended;
   private final StepBuffer steps = new StepBuffer();
   private final ActivityHistory activityHistory = new ActivityHistory();
   private final Map<Census.Pair, ConsumerHealth> health = new ConcurrentHashMap<>();
@@ -97,6 +102,7 @@ final class ReplicaInspection {
     this.historyFiles = new BlockFolder(folder.resolve(DeliveryHistory.FOLDER), this::owner);
     this.index = new KeyIndex(context.replica(), keyFiles);
     this.history = new DeliveryHistory(historyFiles, options.historyBytes());
+    this.ended = new EndedMessages(context, history);
     this.counts = new CensusCache(context, new Census(context.replica(), this::counted));
     this.nextCountNanos = context.now();
   }
@@ -126,8 +132,9 @@ final class ReplicaInspection {
     }
     boolean filling = false;
     for (Effect effect : effects) {
-      if (effect instanceof Effect.Stepped step) {
-        filling |= steps.add(step);
+      if (effect instanceof Effect.Stepped
+          || (effect instanceof Effect.HeldEnded && options.historyBytes() > 0)) {
+        filling |= steps.add(effect);
       } else if (effect instanceof Effect.StateReplaced) {
         activityHistory.forgetLast();
       }
@@ -148,25 +155,36 @@ final class ReplicaInspection {
 
   /** Processes the buffered steps, in their order. */
   synchronized void record() {
-    List<Effect.Stepped> taken = steps.take();
+    List<Effect> taken = steps.take();
     StateView state = context.replica().state();
     Timeline timeline = state.timeline();
-    for (Effect.Stepped step : taken) {
-      long millis = timeline.clockMillis(step.entry().timeMillis());
-      var pair = new Census.Pair(step.at().groupId(), step.at().topicId());
-      healthOf(pair).saw(step.step(), step.offsets().size(), millis);
-      stepped.add(pair);
-      if (step.step() == Effect.Step.DEAD_LETTERED) {
-        healthOf(pair).sawReason(step.reason(), millis);
-        countDeadLetters(state, step);
+    var known = new HashMap<Subscription, String>();
+    Function<Subscription, String> filters =
+        at ->
+            known.computeIfAbsent(
+                at, first -> MessageExplainer.text(state.filters(at.groupId(), at.topicId())));
+    var entries = new ArrayList<HistoryBlock.Entry>(taken.size());
+    for (Effect effect : taken) {
+      if (effect instanceof Effect.Stepped step) {
+        count(state, step, timeline.clockMillis(step.entry().timeMillis()));
+        if (options.historyBytes() > 0) {
+          entries.add(DeliveryHistory.entry(step, filters));
+        }
+      } else if (effect instanceof Effect.HeldEnded ending) {
+        entries.addAll(ended.entries(ending, timeline));
       }
     }
-    var filters = new HashMap<Subscription, String>();
-    history.append(
-        taken,
-        at ->
-            filters.computeIfAbsent(
-                at, first -> MessageExplainer.text(state.filters(at.groupId(), at.topicId()))));
+    history.append(entries);
+  }
+
+  private void count(StateView state, Effect.Stepped step, long millis) {
+    var pair = new Census.Pair(step.at().groupId(), step.at().topicId());
+    healthOf(pair).saw(step.step(), step.offsets().size(), millis);
+    stepped.add(pair);
+    if (step.step() == Effect.Step.DEAD_LETTERED) {
+      healthOf(pair).sawReason(step.reason(), millis);
+      countDeadLetters(state, step);
+    }
   }
 
   /** Only the leader that wrote the entry counts it, so that the sum over brokers is right. */
@@ -435,16 +453,23 @@ final class ReplicaInspection {
     if (request.hasAwaited()) {
       return MessageExplainer.awaited(context.replica(), shared.planners(), request);
     }
-    Explanation.Builder answer =
-        new MessageExplainer(context.replica(), shared.planners(), request)
-            .explain(history, isLate).toBuilder();
+    return new MessageExplainer(context.replica(), shared.planners(), request)
+        .explain(history, isLate).toBuilder().addAllNotes(gapsOfHistory()).build();
+  }
+
+  FindEndedResponse findEnded(FindEndedRequest request, BooleanSupplier isLate) {
+    record();
+    return ended.find(request, isLate).toBuilder().addAllNotes(gapsOfHistory()).build();
+  }
+
+  private List<String> gapsOfHistory() {
     if (options.historyBytes() == 0) {
-      answer.addNotes("The leader keeps no history: it has history.bytes=0.");
-    } else if (steps.dropped() > 0) {
-      answer.addNotes(
-          "The leader was too busy to record " + steps.dropped() + " events of its history.");
+      return List.of("The leader keeps no history: it has history.bytes=0.");
     }
-    return answer.build();
+    return steps.dropped() == 0
+        ? List.of()
+        : List.of(
+            "The leader was too busy to record " + steps.dropped() + " events of its history.");
   }
 
   void close() {

@@ -8,6 +8,7 @@ import io.keelmq.broker.serve.read.RecordHead;
 import io.keelmq.broker.serve.read.TagFilter;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.common.Gzip;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.Message;
 import java.io.IOException;
@@ -77,7 +78,9 @@ final class SearchTerms {
   private boolean hasIdAndKey(Message message) {
     return (request.getMessageId().isEmpty()
             || request.getMessageId().equals(message.getMessageId()))
-        && (request.getKey().isEmpty() || message.getKeysList().contains(request.getKey()));
+        && (request.getKey().isEmpty()
+            || TimerProperties.isFoundBy(
+                request.getKey(), message.getKeysList(), message.getPropertiesMap()));
   }
 
   private boolean hasText(RecordHead.Body body) {

@@ -2,6 +2,8 @@ package io.keelmq.broker.serve.read;
 
 import io.keelmq.broker.serve.rpc.RecordCursor;
 import io.keelmq.broker.serve.rpc.RecordScan;
+import io.keelmq.broker.serve.rpc.RecordTimers;
+import io.keelmq.v1.Message;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
@@ -89,14 +91,32 @@ public final class RecordHead {
     return MessageGroupHash.of(entry, groupFrom, groupLength);
   }
 
-  /** Passes on the message id and each key of the last record, as UTF-8. */
+  /** Passes on the message id, each key and the timer key of the last record, as UTF-8. */
   public void forEachName(Consumer<ByteBuffer> action) {
     for (RecordCursor field = fields(); field.hasNext(); ) {
       int tag = field.nextField();
       if (tag == RecordCursor.MESSAGE_ID || tag == RecordCursor.KEY) {
         action.accept(field.slice());
+      } else if (tag == RecordCursor.PROPERTY) {
+        RecordTimers.keyIn(field).ifPresent(action);
       }
     }
+  }
+
+  /** The id of the last record, and those of its keys that fit into so many bytes. */
+  public Message names(int maxKeyBytes) {
+    var names = Message.newBuilder();
+    int keyBytes = 0;
+    for (RecordCursor field = fields(); field.hasNext(); ) {
+      int tag = field.nextField();
+      if (tag == RecordCursor.MESSAGE_ID) {
+        names.setMessageId(field.text());
+      } else if (tag == RecordCursor.KEY && keyBytes + field.length() <= maxKeyBytes) {
+        keyBytes += field.length();
+        names.addKeys(field.text());
+      }
+    }
+    return names.build();
   }
 
   /**

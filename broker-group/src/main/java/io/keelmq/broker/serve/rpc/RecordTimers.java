@@ -6,13 +6,29 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /** Reads the {@link TimerProperties} of a valid record in place. Stateless. */
 public final class RecordTimers {
   private static final byte[] PREFIX = TimerProperties.PREFIX.getBytes(StandardCharsets.UTF_8);
   private static final byte[] DELAY = TimerProperties.DELAY.getBytes(StandardCharsets.UTF_8);
 
+  private static final byte[] KEY = TimerProperties.KEY.getBytes(StandardCharsets.UTF_8);
+
   private RecordTimers() {}
+
+  /** The timer key as UTF-8, if the last field of a cursor is that property. */
+  public static Optional<ByteBuffer> keyIn(RecordCursor property) {
+    boolean isKey = false;
+    for (RecordCursor pair = property.inside(); pair.hasNext(); ) {
+      if (pair.nextField() == RecordCursor.PROPERTY_NAME) {
+        isKey = pair.length() == KEY.length && pair.startsWith(KEY);
+      }
+    }
+    return isKey
+        ? Optional.of(StandardCharsets.UTF_8.encode(value(property.inside())))
+        : Optional.empty();
+  }
 
   /** {@link RecordScan} allows them only in a run of one message. */
   public static TimerProperties of(Run run) {
@@ -34,7 +50,7 @@ public final class RecordTimers {
   }
 
   /** Those that may be timer properties. They are not checked. */
-  public static Map<String, String> properties(RecordCursor fields) {
+  private static Map<String, String> properties(RecordCursor fields) {
     Map<String, String> found = Map.of();
     while (fields.hasNext()) {
       if (fields.nextField() != RecordCursor.PROPERTY) {

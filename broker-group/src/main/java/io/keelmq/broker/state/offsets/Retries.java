@@ -8,6 +8,7 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
@@ -15,6 +16,7 @@ import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Failure;
 import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.sends.MessageIds;
 import io.keelmq.broker.state.table.Tables;
@@ -101,6 +103,15 @@ public record Retries(
       held.holdRetry(
           entry, ordinal, retryTopics.open(entry, group, effects), message, dueMillis, effects);
     }
+    effects.add(
+        new Effect.Stepped(
+            entry,
+            isDead ? Effect.Step.DEAD_LETTERED : Effect.Step.RETURNED,
+            new Subscription(source.topicId(), group.id(), source.queue()),
+            OffsetSet.of(source.offset()),
+            command.getReconsumeTimes(),
+            "",
+            isDead ? DeadLetterReason.RETRIES_USED_UP : DeadLetterReason.UNKNOWN));
     if (RetryIndex.isKept(tables) && RetryTopics.part(tables, name).equals(found)) {
       RetryMarks.close(tables, topic.id(), command.getOffset());
     }

@@ -28,15 +28,16 @@ class DeliveryHistoryTest {
   private static void deliver(DeliveryHistory history, long offset) {
     history.append(
         List.of(
-            new Effect.Stepped(
-                new LogEntryInfo(offset, 1, offset),
-                Effect.Step.DELIVERED,
-                new Subscription(1, 2, 3),
-                OffsetSet.of(offset),
-                1,
-                "client",
-                DeadLetterReason.UNKNOWN)),
-        at -> "");
+            DeliveryHistory.entry(
+                new Effect.Stepped(
+                    new LogEntryInfo(offset, 1, offset),
+                    Effect.Step.DELIVERED,
+                    new Subscription(1, 2, 3),
+                    OffsetSet.of(offset),
+                    1,
+                    "client",
+                    DeadLetterReason.UNKNOWN),
+                at -> "")));
   }
 
   private static int events(DeliveryHistory history, long offset) {

@@ -296,6 +296,13 @@ public final class AccessRules {
         InspectGrpc.getPreviewSeekMethod(),
         (request, needs) -> needs.both(request.getConsumerGroup(), request.getTopic(), SUB, GET));
     call(InspectGrpc.getExplainMessageMethod(), AccessRules::explain);
+    call(
+        InspectGrpc.getFindEndedMethod(),
+        (request, needs) -> {
+          if (!request.getTopic().isEmpty()) {
+            needs.pendingBodies(request.getTopic());
+          }
+        });
   }
 
   private static void imports(String group, String topic, Needs needs) {
@@ -336,6 +343,10 @@ public final class AccessRules {
 
   private static void explain(ExplainMessageRequest request, Needs needs) {
     needs.bodies(request.getTopic());
+    if (request.getMembersCount() > 0) {
+      // Their filters test the properties of the message.
+      needs.contents(request.getTopic());
+    }
     if (request.hasAwaited()) {
       // Clients take the group from an explanation, which shows it to users with any right on it.
       needs.group(request.getAwaited().getConsumerGroup());

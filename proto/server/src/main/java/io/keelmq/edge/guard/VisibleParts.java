@@ -9,6 +9,7 @@ import io.keelmq.v1.Activity;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.Explanation;
+import io.keelmq.v1.FindEndedResponse;
 import io.keelmq.v1.ListConsumerGroupsResponse;
 import io.keelmq.v1.ListTopicsResponse;
 import io.keelmq.v1.Routes;
@@ -53,6 +54,12 @@ record VisibleParts(Principal caller) {
           .addAllEvents(only(all.getEventsList(), each -> group(each.getConsumerGroup())))
           .clearStandings()
           .addAllStandings(only(all.getStandingsList(), each -> group(each.getConsumerGroup())))
+          .build();
+    } else if (response instanceof FindEndedResponse all) {
+      return all.toBuilder()
+          .clearMessages()
+          .addAllMessages(
+              only(all.getMessagesList(), each -> caller.may(Need.pending(each.getTopic()))))
           .build();
     } else if (response instanceof TopicLoss all) {
       TopicLoss.Builder own = all.toBuilder();

@@ -70,6 +70,7 @@ class BodiesTest {
   record Way(String method, String request, String response) {}
 
   private static final String FIND = "keelmq.v1.Inspect/FindMessages";
+  private static final String ENDED = "keelmq.v1.Inspect/FindEnded";
   private static final String EXPLAIN = "keelmq.v1.Inspect/ExplainMessage";
   private static final String READ = "keelmq.v1.Streams/Read";
   private static final String PUBLISH = "keelmq.v1.Streams/Publish";
@@ -115,6 +116,8 @@ class BodiesTest {
         Stream.of(
             new Way(FIND, "topic: 'payroll'", found),
             new Way(FIND, "topic: 'payroll' pending: true", found),
+            new Way(ENDED, "topic: 'payroll' key: 'k'", found),
+            new Way(ENDED, "key: 'k'", "messages { topic: 'payroll' " + message + " }"),
             new Way(
                 "keelmq.v1.Admin/ListHeld",
                 "topic: 'payroll'",

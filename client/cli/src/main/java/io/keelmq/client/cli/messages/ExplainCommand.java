@@ -1,6 +1,5 @@
 package io.keelmq.client.cli.messages;
 
-import io.keelmq.client.Inspector;
 import io.keelmq.client.Unavailable;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
@@ -13,18 +12,15 @@ import io.keelmq.client.doctor.Examination;
 import io.keelmq.client.doctor.Finding;
 import io.keelmq.common.DeadLetterReasons;
 import io.keelmq.common.Json;
-import io.keelmq.v1.Activity;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Explanation;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.MessageEvent;
-import io.keelmq.v1.TopicActivity;
-import java.util.Comparator;
+import io.keelmq.v1.Trail;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -32,10 +28,14 @@ import picocli.CommandLine.Parameters;
 /** {@code keelmq message explain}. */
 @Command(
     name = "explain",
-    description = "Shows the history of a message, and why it is not delivered.")
+    description =
+        "Shows the history of a message, or of all with a key, and why they are not delivered.")
 final class ExplainCommand extends CliCommand {
-  @Parameters(paramLabel = "ID", description = "its message id")
-  String id;
+  @Parameters(paramLabel = "ID", arity = "0..1", description = "its message id")
+  String id = "";
+
+  @Option(names = "--key", paramLabel = "KEY", description = "a key or timer key, instead of ID")
+  String key = "";
 
   @Option(
       names = "--topic",
@@ -46,81 +46,92 @@ final class ExplainCommand extends CliCommand {
 
   @Override
   protected void run() {
-    if (id.isEmpty()) {
-      throw CliError.usage("the message id is empty");
+    if (id.isEmpty() == key.isEmpty()) {
+      throw CliError.usage("give either a message id or --key");
     }
-    Inspector inspector = inspector();
-    Optional<FoundMessage> found =
-        topic.isPresent() ? find(inspector, topic.get()) : findAnywhere(inspector);
-    FoundMessage message =
-        found.orElseThrow(
-            () ->
-                new CliError(
-                    ExitCodes.NOT_FOUND,
-                    "MESSAGE_NOT_FOUND",
-                    "no retained message has the id "
-                        + id
-                        + ": it was never stored, was rolled back or recalled, or has expired; `keelmq doctor` shows why sends fail"));
-    Explanation explanation = inspector.explain(message);
-    List<Finding> findings =
-        Examination.once(topology().probe(console().clock())).about(message.getTopic());
+    Trail trail = follow();
+    List<Trail.Entry> messages =
+        key.isEmpty() ? trail.getMessagesList().subList(0, 1) : trail.getMessagesList();
+    Examination doctor = Examination.once(topology().probe(console().clock()));
     if (json()) {
-      out().line(toJson(message, explanation, findings));
+      messages.forEach(each -> out().line(toJson(each, doctor.about(topicOf(each)))));
     } else {
-      print(message, explanation, findings);
+      for (int i = 0; i < messages.size(); i++) {
+        if (i > 0) {
+          out().line("");
+        }
+        print(messages.get(i).getFound(), messages.get(i).getExplanation());
+      }
+      List<Finding> findings =
+          messages.stream()
+              .flatMap(each -> doctor.about(topicOf(each)).stream())
+              .distinct()
+              .toList();
+      DoctorCommand.lines(findings, true).forEach(out()::line);
+    }
+    if (!key.isEmpty()) {
+      printSummary(trail);
     }
   }
 
-  /** A dead letter has the id of its original, which has the history. */
-  private Optional<FoundMessage> findAnywhere(Inspector inspector) {
-    Activity activity = inspector.activity(false);
-    Optional<FoundMessage> found =
-        activity.getTopicsList().stream()
-            .sorted(
-                Comparator.comparing(
-                    each -> each.getMessages() + each.getDelayed() + each.getHalf() == 0))
-            .map(TopicActivity::getTopic)
-            .sorted(Comparator.comparing(name -> name.startsWith("%DLQ%")))
-            .map(name -> find(inspector, name))
-            .flatMap(Optional::stream)
-            .findFirst();
-    if (found.isEmpty() && activity.getUnreachableGroupsCount() > 0) {
+  /** The result has a message. */
+  private Trail follow() {
+    var search =
+        FindMessagesRequest.newBuilder()
+            .setTopic(topic.orElse(""))
+            .setMessageId(id)
+            .setKey(key)
+            .setMax(key.isEmpty() ? 1 : 0);
+    Trail trail = inspector().follow(search.build(), () -> !console().stop().requested());
+    if (trail.getMessagesCount() > 0) {
+      return trail;
+    }
+    if (trail.getUnreachableGroupsCount() > 0) {
       throw new Unavailable(
           Code.NO_LEADER,
           "the message may be in a broker group that does not answer: "
-              + activity.getUnreachableGroupsList());
+              + trail.getUnreachableGroupsList());
     }
-    return found;
+    throw new CliError(
+        ExitCodes.NOT_FOUND,
+        "MESSAGE_NOT_FOUND",
+        "no known message has the %s: it was never stored, or has expired; `keelmq doctor` shows why sends fail. %s"
+            .formatted(
+                key.isEmpty() ? "id " + id : "key " + key, String.join(" ", trail.getNotesList()))
+            .strip());
   }
 
-  /** Pending messages first: one that gets its offset meanwhile is found afterwards. */
-  private Optional<FoundMessage> find(Inspector inspector, String name) {
-    var request =
-        FindMessagesRequest.newBuilder()
-            .setTopic(name)
-            .setMessageId(id)
-            .setMax(1)
-            .setMaxBodyBytes(0);
-    return Stream.of(true, false)
-        .flatMap(
-            pending ->
-                inspector
-                    .findAll(
-                        request.setPending(pending).build(), soFar -> !console().stop().requested())
-                    .getMessagesList()
-                    .stream())
-        .findFirst();
+  private void printSummary(Trail trail) {
+    if (json()) {
+      out()
+          .line(
+              new Json()
+                  .put("found", trail.getMessagesCount())
+                  .put("complete", trail.getComplete())
+                  .putTexts("notes", trail.getNotesList())
+                  .putTexts("unreachable_groups", trail.getUnreachableGroupsList()));
+      return;
+    }
+    trail.getNotesList().forEach(text -> note(Table.printable(text)));
+    if (trail.getUnreachableGroupsCount() > 0) {
+      note("broker groups that do not answer may have more: " + trail.getUnreachableGroupsList());
+    }
   }
 
-  private void print(FoundMessage message, Explanation explanation, List<Finding> findings) {
+  private static String topicOf(Trail.Entry entry) {
+    return entry.getFound().getTopic();
+  }
+
+  private void print(FoundMessage message, Explanation explanation) {
+    String place = message.hasPending() ? "pending" : "offset " + message.getOffset();
     out()
         .line(
             "%s: topic %s, queue %d, %s"
                 .formatted(
-                    Table.printable(id),
+                    Table.printable(message.getMessage().getMessageId()),
                     message.getTopic(),
                     message.getQueue(),
-                    message.hasPending() ? "pending" : "offset " + message.getOffset()));
+                    message.hasEnding() ? lower(message.getEnding().getKind()) : place));
     out().line("");
     var events = new Table("TIME", "EVENT", "GROUP", "ATTEMPT", "CLIENT_OR_FILTER");
     for (MessageEvent event : explanation.getEventsList()) {
@@ -138,12 +149,13 @@ final class ExplainCommand extends CliCommand {
         .forEach(
             each -> out().line(Table.printable(each.getConsumerGroup() + ": " + each.getReason())));
     explanation.getNotesList().forEach(note -> out().line(Table.printable(note)));
-    DoctorCommand.lines(findings, true).forEach(out()::line);
   }
 
-  private Json toJson(FoundMessage message, Explanation explanation, List<Finding> findings) {
+  private static Json toJson(Trail.Entry entry, List<Finding> findings) {
+    FoundMessage message = entry.getFound();
+    Explanation explanation = entry.getExplanation();
     return new Json()
-        .put("message_id", id)
+        .put("message_id", message.getMessage().getMessageId())
         .put("topic", message.getTopic())
         .put("queue", message.getQueue())
         .put("offset", message.getOffset())
@@ -168,7 +180,8 @@ final class ExplainCommand extends CliCommand {
         .put("client_id", event.getClientId())
         .put("attempt", event.getAttempt())
         .put("filters", event.getFilters())
-        .put("reason", reason(event).orElse(""));
+        .put("reason", reason(event).orElse(""))
+        .put("by_message_id", event.getByMessageId());
   }
 
   private static Optional<String> reason(MessageEvent event) {

@@ -16,6 +16,7 @@ import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.ProgressLine;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
+import io.keelmq.common.TimerProperties;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
@@ -109,7 +110,7 @@ public final class MessageCommand extends ParentCommand {
     @Option(names = "--id", paramLabel = "ID", description = "with this message id")
     String id;
 
-    @Option(names = "--key", paramLabel = "KEY", description = "with this key")
+    @Option(names = "--key", paramLabel = "KEY", description = "with this key or timer key")
     String key;
 
     @Option(names = "--tag", paramLabel = "TAG", description = "with this tag")
@@ -367,7 +368,7 @@ public final class MessageCommand extends ParentCommand {
 
     private boolean fits(ReadMessage message) {
       return (id == null || message.messageId().equals(id))
-          && (key == null || message.keys().contains(key))
+          && (key == null || TimerProperties.isFoundBy(key, message.keys(), message.properties()))
           && (tag == null || message.tag().equals(tag));
     }
   }

@@ -1,0 +1,221 @@
+package io.keelmq.client.admin;
+
+import io.keelmq.client.KeelException;
+import io.keelmq.client.RequestRejected;
+import io.keelmq.client.Unavailable;
+import io.keelmq.common.ResourceNames;
+import io.keelmq.v1.Activity;
+import io.keelmq.v1.Code;
+import io.keelmq.v1.Explanation;
+import io.keelmq.v1.FindEndedRequest;
+import io.keelmq.v1.FindEndedResponse;
+import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.FindMessagesResponse;
+import io.keelmq.v1.FoundMessage;
+import io.keelmq.v1.InspectGrpc;
+import io.keelmq.v1.MessageSource;
+import io.keelmq.v1.TopicActivity;
+import io.keelmq.v1.Trail;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Finds and explains all messages with a key or an id. It searches in the order in which messages
+ * travel, so that none is missed on its way: pending, in a queue, ended. For one thread and one
+ * search.
+ */
+final class MessageTrails {
+  private static final int DEFAULT_MAX = 100;
+
+  /** In each topic, for a key. Pending messages have no index, except for their timer keys. */
+  private static final long MAX_PENDING_READ = 100_000;
+
+  private final SpreadInspector inspector;
+  private final SpreadQueries queries;
+  private final FindMessagesRequest request;
+  private final BooleanSupplier proceed;
+  private final int max;
+  private final List<FoundMessage> found = new ArrayList<>();
+  private final Set<String> notes = new LinkedHashSet<>();
+  private final Set<String> unreachable = new LinkedHashSet<>();
+  private boolean complete = true;
+
+  MessageTrails(
+      SpreadInspector inspector,
+      SpreadQueries queries,
+      FindMessagesRequest request,
+      BooleanSupplier proceed) {
+    this.inspector = inspector;
+    this.queries = queries;
+    this.request = request;
+    this.proceed = proceed;
+    this.max = request.getMax() == 0 ? DEFAULT_MAX : request.getMax();
+  }
+
+  Trail follow() {
+    if (request.getKey().isEmpty() == request.getMessageId().isEmpty()) {
+      throw new RequestRejected(Code.INVALID_ARGUMENT, "expected either a key or a message id");
+    }
+    for (String topic : topics()) {
+      if (found.size() >= max || !proceed.getAsBoolean()) {
+        lacks("The search has stopped before all topics were searched. Name a topic.");
+        break;
+      }
+      search(topic);
+    }
+    if (found.size() < max) {
+      addEnded();
+    }
+    found.sort(Comparator.comparingLong(FoundMessage::getStoredMillis));
+    var trail = Trail.newBuilder();
+    for (FoundMessage message : found) {
+      trail.addMessagesBuilder().setFound(message).setExplanation(explain(message));
+    }
+    return trail
+        .addAllNotes(notes)
+        .addAllUnreachableGroups(unreachable)
+        .setComplete(complete && unreachable.isEmpty())
+        .build();
+  }
+
+  /** Retries and dead letters come last, because their originals have the history. */
+  private List<String> topics() {
+    if (!request.getTopic().isEmpty()) {
+      return List.of(request.getTopic());
+    }
+    Activity activity = inspector.activity(false);
+    unreachable.addAll(activity.getUnreachableGroupsList());
+    return activity.getTopicsList().stream()
+        .sorted(
+            Comparator.comparing((TopicActivity each) -> ResourceNames.hasCopies(each.getTopic()))
+                .thenComparing(
+                    each -> each.getMessages() + each.getDelayed() + each.getHalf() == 0))
+        .map(TopicActivity::getTopic)
+        .toList();
+  }
+
+  private void search(String topic) {
+    try {
+      search(topic, true);
+    } catch (RequestRejected | Unavailable e) {
+      // It needs more rights than the search of the queues, and the first broker group.
+      failed("The pending messages of topic " + topic, e);
+    }
+    try {
+      search(topic, false);
+    } catch (RequestRejected | Unavailable e) {
+      if (!request.getTopic().isEmpty()) {
+        throw e;
+      }
+      failed("The messages of topic " + topic, e);
+    }
+  }
+
+  private void search(String topic, boolean pending) {
+    if (found.size() >= max) {
+      return;
+    }
+    boolean isLimited = pending && !request.getKey().isEmpty();
+    FindMessagesResponse all =
+        inspector.findAll(
+            request.toBuilder()
+                .setTopic(topic)
+                .setPending(pending)
+                .setMax(max - found.size())
+                .setMaxBodyBytes(0)
+                .build(),
+            soFar -> proceed.getAsBoolean() && (!isLimited || soFar.getRead() < MAX_PENDING_READ));
+    all.getMessagesList().forEach(this::add);
+    if (!all.getComplete()) {
+      lacks(
+          "Not all %smessages of topic %s were searched."
+              .formatted(pending ? "pending " : "", topic));
+    }
+  }
+
+  private void addEnded() {
+    var ended =
+        FindEndedRequest.newBuilder()
+            .setTopic(request.getTopic())
+            .setKey(request.getKey())
+            .setMessageId(request.getMessageId())
+            .build();
+    Collection<String> groups =
+        request.getTopic().isEmpty()
+            ? queries.groups()
+            : queries.groupsWithPending(request.getTopic());
+    try {
+      SpreadQueries.Reached<FindEndedResponse> reached =
+          queries.reach(groups, InspectGrpc.getFindEndedMethod(), group -> ended);
+      unreachable.addAll(reached.unreachable());
+      Collection<FindEndedResponse> parts = reached.answers().values();
+      parts.forEach(part -> part.getMessagesList().forEach(this::add));
+      parts.forEach(part -> notes.addAll(part.getNotesList()));
+      long fromMillis = parts.stream().mapToLong(FindEndedResponse::getFromMillis).max().orElse(0);
+      if (fromMillis != 0) {
+        notes.add(
+            "Replaced, cancelled and rolled back messages are known from %s on."
+                .formatted(Instant.ofEpochMilli(fromMillis)));
+      }
+    } catch (RequestRejected | Unavailable e) {
+      failed("Replaced, cancelled and rolled back messages", e);
+    }
+  }
+
+  private void add(FoundMessage message) {
+    found.removeIf(earlier -> hasBecome(earlier, message));
+    if (found.stream().noneMatch(original -> isAt(original, message.getSource()))) {
+      found.add(message);
+    }
+  }
+
+  /** Whether a message that was found as pending has got its offset, or has ended, since. */
+  private static boolean hasBecome(FoundMessage earlier, FoundMessage later) {
+    if (!earlier.hasPending()
+        || earlier.hasEnding()
+        || !earlier.getTopic().equals(later.getTopic())) {
+      return false;
+    }
+    return later.hasPending()
+        ? later.hasEnding()
+            && later.getPending().getHeldId().equals(earlier.getPending().getHeldId())
+        : later.getStoredMillis() >= earlier.getStoredMillis()
+            && later.getMessage().equals(earlier.getMessage());
+  }
+
+  static boolean isAt(FoundMessage message, MessageSource source) {
+    return message.getTopic().equals(source.getTopic())
+        && message.getQueue() == source.getQueue()
+        && message.getOffset() == source.getOffset();
+  }
+
+  private Explanation explain(FoundMessage message) {
+    String why = "the search has stopped";
+    try {
+      if (proceed.getAsBoolean()) {
+        return inspector.explain(message);
+      }
+    } catch (RequestRejected | Unavailable e) {
+      why = e.getMessage();
+    }
+    complete = false;
+    return Explanation.newBuilder().addNotes("It could not be explained: " + why).build();
+  }
+
+  private void failed(String what, KeelException failure) {
+    if (failure.code() != Code.TOPIC_NOT_FOUND) {
+      lacks(what + " were not searched: " + failure.getMessage());
+    }
+  }
+
+  private void lacks(String note) {
+    complete = false;
+    notes.add(note);
+  }
+}
