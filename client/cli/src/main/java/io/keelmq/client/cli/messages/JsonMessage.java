@@ -52,6 +52,7 @@ record JsonMessage(
           "held_id",
           "messages",
           "due_time",
+          "timer_key",
           "checks",
           "heard_checks");
 
