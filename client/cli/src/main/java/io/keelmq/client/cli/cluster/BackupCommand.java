@@ -158,8 +158,7 @@ public final class BackupCommand extends ParentCommand {
               && cluster.topics().stream().anyMatch(topic -> topic.getSpread().getVersion() > 0);
       var saved = new ArrayList<BackupManifest>();
       // The first group comes last, so that no group has a newer catalogue than it. But then a
-      // timer
-      // that it forwards meanwhile would be in neither backup.
+      // timer that it forwards meanwhile would be in neither backup.
       for (int i = 0; i < groups.size(); i++) {
         String group = groups.get(forwardsTimers ? i : groups.size() - 1 - i);
         String replica = source(cluster.status().groups(), group);
