@@ -236,7 +236,7 @@ async function useMessages() {
   await type("Key", MARKUP);
   await page.keyboard.press("Enter");
   await follow("poison");
-  await Promise.all([sees("It is a dead letter"), sees('"order": 9007199254740993')]);
+  await Promise.all([sees("It became a dead letter"), sees('"order": 9007199254740993')]);
   await picture("message");
   await press("Hex");
   await sees("7b 22 6f");
@@ -838,9 +838,26 @@ async function repeatAndMistype(call) {
   await approve("Cancel");
 }
 
+async function parking() {
+  await go("group?group=locked");
+  await follow("parking offset 0 of queue 0");
+  await press("Park");
+  await type("Reason", MARKUP);
+  await picture("park");
+  await approve("Park");
+  await sees("an operator has parked it");
+  await go("message?topic=%25DLQ%25locked&queue=0&offset=0");
+  await Promise.all([sees("parked"), sees(MARKUP)]);
+  await go("message?topic=abandoned&queue=0&offset=1");
+  await press("Skip");
+  await approve("Skip");
+  await sees("An operator has skipped it");
+  await picture("skipped");
+}
+
 try {
   await page.goto(address);
-  await ({ empty, full, chores, login, truth, hints }[scenario] ?? assert.fail)();
+  await ({ empty, full, chores, login, truth, hints, parking }[scenario] ?? assert.fail)();
 } catch (failure) {
   console.error(errors);
   await page.screenshot({ path: `${pictures}/failed.png` });

@@ -26,8 +26,15 @@ const OF_GROUPS = [
   "MESSAGES_LOST",
 ];
 
-/** The pages that show what a command prints. @type {[RegExp, (name: string) => [string, string]][]} */
+/** The pages that show what a command prints. @type {[RegExp, (...names: string[]) => [string, string]][]} */
 const COMMAND_PAGES = [
+  [
+    /^keelmq group park \S+ --topic (\S+) --queue (\d+) --offset (\d+)$/,
+    (topic, queue, offset) => [
+      `parking offset ${offset} of queue ${queue}`,
+      address("message", { topic, queue, offset }),
+    ],
+  ],
   [/^keelmq group (?:show|lag|trend) (\S+)$/, (group) => [`the page of ${group}`, address("group", { group })]],
   [
     /^keelmq dlq list (\S+)$/,
@@ -100,8 +107,8 @@ export const sentence = (text) => text.split("`").map((part, i) => (i % 2 ? comm
 /** @param {string} text */
 function command(text) {
   for (const [pattern, page] of COMMAND_PAGES) {
-    const name = pattern.exec(text)?.[1];
-    if (name) return html`<a href=${page(name)[1]}>${page(name)[0]}</a>`;
+    const names = pattern.exec(text)?.slice(1);
+    if (names) return html`<a href=${page(...names)[1]}>${page(...names)[0]}</a>`;
   }
   return html`<code>${text}</code>`;
 }

@@ -38,6 +38,7 @@ import { endedJobs } from "../jobs.js";
 import { table } from "../table.js";
 import { decisions, findPending, waitsFor } from "./pending.js";
 import { letterVerbs, onLetters } from "./letters.js";
+import { withdrawalColumn } from "./withdraw.js";
 
 const SHOWN_BYTES = 256 << 10;
 const GONE = "This dead letter is gone. It was redelivered, discarded or deleted.";
@@ -64,6 +65,7 @@ export function message(params) {
       ask("topic-rights", { topic }),
       letterVerbs(topic),
     ]);
+    const withdrawals = await withdrawalColumn(found, standings);
     const decided = () => (location.hash = address("messages", { topic, pending: "yes" }));
     const actions = found.pending
       ? only(may.send, decisions(found, decided))
@@ -114,6 +116,7 @@ export function message(params) {
               show: (row) => badge(row.state === "DONE" ? "good" : "warn", words(row.state)),
             },
             { head: "Why", value: (row) => row.reason, show: (row) => html`<p>${sentence(row.reason)}</p>` },
+            ...withdrawals,
           ],
         ),
         hiddenNote(),

@@ -50,7 +50,7 @@ public enum Toolchain {
   /**
    * The command that runs a program of {@code src/test/sdk}. Builds it if necessary.
    *
-   * @param name scenarios, lite, faults, starts, credentials or teams
+   * @param name scenarios, lite, faults, starts, credentials, teams or stuck
    * @param javaVersion of the Java SDK; the others have their version in their sources
    */
   List<String> program(String name, String javaVersion) throws IOException, InterruptedException {

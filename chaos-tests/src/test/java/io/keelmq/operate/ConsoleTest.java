@@ -110,6 +110,17 @@ class ConsoleTest {
   }
 
   @Nested
+  class WithTroubles {
+    @RegisterExtension final KeelExtension keel = new KeelExtension().with("problem.age", "1s");
+
+    @Test
+    void anOperatorParksWhatBlocksAGroup() throws Exception {
+      Troubles.plant(keel.client());
+      browse(keel.console().toString(), "parking");
+    }
+  }
+
+  @Nested
   class WithUsers {
     @RegisterExtension
     final KeelExtension keel =

@@ -68,7 +68,7 @@ class TroublesTest {
     "filtered, FILTER_MATCHES_NOTHING, No filter of the group matches it (typo)",
     "locked, MESSAGE_GROUP_LOCKED, A-17 is locked by the message at offset 0",
     "offsets, WRONG_GROUP_KIND, is of kind offset",
-    "poison, DEAD_LETTERS_GROW, It is a dead letter",
+    "poison, DEAD_LETTERS_GROW, It became a dead letter",
     "abandoned, NO_CONSUMER, No consumer of the group",
     "undecided, TRANSACTION_UNDECIDED, transaction is undecided"
   })

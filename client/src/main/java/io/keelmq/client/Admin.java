@@ -69,6 +69,7 @@ import io.keelmq.v1.TopicType;
 import io.keelmq.v1.TransferLeadershipRequest;
 import io.keelmq.v1.TransferLeadershipResponse;
 import io.keelmq.v1.UnsubscribeRequest;
+import io.keelmq.v1.WithdrawMessageRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -312,6 +313,41 @@ public final class Admin {
             request.getQueue(),
             AdminGrpc.getFinishDeadLettersMethod(),
             request.toBuilder().mergeBaseline(baseline).build());
+  }
+
+  /**
+   * Makes one message a dead letter of one consumer group, and frees the messages that wait behind
+   * it. The group's consumers may keep running. One that already has the message can still process
+   * it.
+   *
+   * @param reason for the dead letter and the audit log; at most 200 characters
+   * @throws RequestRejected with PRECONDITION_FAILED if the group has finished the message
+   */
+  public void parkMessage(
+      String consumerGroup, String topic, int queue, long offset, String reason) {
+    withdraw(consumerGroup, topic, queue, offset, reason, true);
+  }
+
+  /** Like {@link #parkMessage}, but without a dead letter. The message counts as missed. */
+  public void skipMessage(
+      String consumerGroup, String topic, int queue, long offset, String reason) {
+    withdraw(consumerGroup, topic, queue, offset, reason, false);
+  }
+
+  private void withdraw(
+      String consumerGroup, String topic, int queue, long offset, String reason, boolean park) {
+    var request =
+        WithdrawMessageRequest.newBuilder()
+            .setOrigin(core.calls().newOrigin())
+            .setBaseline(baseline)
+            .setConsumerGroup(consumerGroup)
+            .setTopic(topic)
+            .setQueue(queue)
+            .setOffset(offset)
+            .setReason(reason)
+            .setPark(park)
+            .build();
+    spread().changeQueue(topic, queue, AdminGrpc.getWithdrawMessageMethod(), request);
   }
 
   /**

@@ -16,7 +16,7 @@ public final class DeadLetterReasons {
         : reason.name().substring(PREFIX.length()).toLowerCase(Locale.ROOT);
   }
 
-  /** Continues "It is a dead letter because". */
+  /** Continues "It became a dead letter because". */
   public static String cause(DeadLetterReason reason) {
     return switch (reason) {
       case DEAD_LETTER_REASON_FAILED -> "the application failed its last attempt";
@@ -28,6 +28,7 @@ public final class DeadLetterReasons {
           "a new filter wanted it when the order did not allow its delivery any more";
       case DEAD_LETTER_REASON_NOT_HANDED_OVER ->
           "the member whose filter wanted it could not get it";
+      case DEAD_LETTER_REASON_PARKED -> "an operator has parked it";
       case DEAD_LETTER_REASON_UNKNOWN, UNRECOGNIZED -> "of a cause that was not recorded";
     };
   }
@@ -43,6 +44,7 @@ public final class DeadLetterReasons {
       case DEAD_LETTER_REASON_CONSUMER_DIED -> "find out why they end the consumer's process";
       case DEAD_LETTER_REASON_OVERTAKEN -> "check that the consumer can take them out of order";
       case DEAD_LETTER_REASON_NOT_HANDED_OVER -> "start a consumer whose filter wants them";
+      case DEAD_LETTER_REASON_PARKED -> "remove the cause that the operator has noted";
       case DEAD_LETTER_REASON_UNKNOWN, UNRECOGNIZED -> "look for the cause in the consumer's log";
     };
   }

@@ -20,7 +20,8 @@ public final class Misses {
           new Cause("size", MissedMessages::getSize),
           new Cause("filter", MissedMessages::getFilter),
           new Cause("reset", MissedMessages::getReset),
-          new Cause("expiry", MissedMessages::getExpiry));
+          new Cause("expiry", MissedMessages::getExpiry),
+          new Cause("skip", MissedMessages::getSkip));
 
   private Misses() {}
 
@@ -35,6 +36,7 @@ public final class Misses {
         .setFilter(one.getFilter() + other.getFilter())
         .setReset(one.getReset() + other.getReset())
         .setExpiry(one.getExpiry() + other.getExpiry())
+        .setSkip(one.getSkip() + other.getSkip())
         .setLastLossMillis(Math.max(one.getLastLossMillis(), other.getLastLossMillis()))
         .build();
   }

@@ -5,25 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.simulation.clients.Client;
 import io.keelmq.broker.simulation.clients.DeadLetterTool;
-import io.keelmq.broker.simulation.clients.Operator;
-import io.keelmq.broker.simulation.clients.Sender;
 import io.keelmq.broker.simulation.clients.StreamConsumer;
-import io.keelmq.broker.simulation.cluster.Cluster;
 import io.keelmq.broker.simulation.cluster.Tampering;
-import io.keelmq.broker.simulation.oracle.Model;
-import io.keelmq.broker.simulation.oracle.ModelTopic;
-import io.keelmq.broker.simulation.oracle.Promise;
 import io.keelmq.broker.simulation.oracle.Sent;
 import io.keelmq.broker.simulation.oracle.Subscription;
 import io.keelmq.broker.simulation.oracle.Violation;
 import io.keelmq.broker.simulation.world.FaultRates;
-import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LeaseId;
-import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.testing.TestCommands;
@@ -35,12 +26,9 @@ import io.keelmq.v1.log.GrantLeases;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.Waits;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -60,17 +48,8 @@ class ChangedFilterTest {
   private static final int STEPS = 120;
   private static final int PATIENCE_ROUNDS = 30;
 
-  private final Model model = new Model(EnumSet.of(Promise.DELIVERED_IN_ORDER));
-  private final ModelTopic topic = model.addTopic("orders");
-  private final Subscription group =
-      model.subscribe(
-          "billing", topic, new Subscription.Settings(ConsumerGroupKind.LEASE, true, false));
-  private final List<Sent> sent = new ArrayList<>();
   private final Map<Sent, DeadLetterReason> letters = new LinkedHashMap<>();
-  private World world;
-  private Cluster cluster;
-  private Client client;
-  private Operator operator;
+  private GroupPlay play;
 
   static LongStream seeds() {
     return LongStream.of(Seeds.series(1, Seeds.rounds(4, 200)));
@@ -89,7 +68,7 @@ class ChangedFilterTest {
         (letter, reason) -> {
           assertEquals(DeadLetterReason.DEAD_LETTER_REASON_OVERTAKEN, reason);
           assertEquals(Sent.RARE_TAG, letter.tag());
-          assertTrue(moves || group.wasOvertaken(letter), letter + " was not overtaken");
+          assertTrue(moves || play.group.wasOvertaken(letter), letter + " was not overtaken");
         });
   }
 
@@ -134,71 +113,47 @@ class ChangedFilterTest {
   }
 
   private void play(long seed, boolean moves, Tampering tampering) {
-    setUp(seed, tampering);
-    var senders = new ArrayList<Sender>();
-    for (int i = 0; i < 12; i++) {
-      String messageGroup = i < 3 ? "" : "order-" + i;
-      senders.add(new Sender(client, "shop" + i, topic, OptionalInt.empty(), messageGroup));
-    }
+    play =
+        new GroupPlay(
+            seed, new Subscription.Settings(ConsumerGroupKind.LEASE, true, false), tampering);
+    play.group.allowPassing(Sent.RARE_TAG);
+    play.start();
+    World world = play.world;
     List<StreamConsumer> old = List.of(consumer("old1"), consumer("old2"));
     old.forEach(consumer -> consumer.joinFor(Sent.USUAL_TAG));
     // A new group waits for further filters, before it passes over a message.
-    pass(Duration.ofSeconds(15));
-    world.setRates(new FaultRates(0.01, 0.02, 0.05));
+    play.pass(Duration.ofSeconds(15));
+    world.setRates(GroupPlay.FAULTS);
     int moveStep = moves ? world.between(10, STEPS - 10) : -1;
     for (int step = 0; step < STEPS; step++) {
-      sent.add(world.pick(senders).sendOne());
+      play.send();
       if (step == moveStep) {
-        operator.alterTopic(topic, 0, List.of("g1"));
+        play.move();
       }
       if (step == STEPS / 2) {
         consumer("new").join();
       } else if (step == STEPS * 3 / 4) {
         old.forEach(StreamConsumer::leave);
       } else if (world.chance(0.03)) {
-        cluster.changeLeader();
+        play.cluster.changeLeader();
       }
-      pass(Duration.ofNanos(world.upToMillis(world.chance(0.6) ? 10 : 600)));
+      play.passMoment();
     }
     world.setRates(FaultRates.NONE);
     for (int round = 0; round < PATIENCE_ROUNDS && !open().isEmpty(); round++) {
-      new DeadLetterTool(client, group).list(letters::put);
-      pass(Duration.ofSeconds(5));
-    }
-  }
-
-  private void setUp(long seed, Tampering tampering) {
-    group.keepQueueOrder();
-    group.allowPassing(Sent.RARE_TAG);
-    world = new World(seed);
-    cluster = new Cluster(world, 3, 2, model, tampering);
-    client = new Client(new Host(world, "app"), cluster, model);
-    operator = new Operator(client);
-    List<Runnable> changes =
-        List.of(
-            () -> cluster.start(LevelRange.NEWEST),
-            () -> operator.addGroup("g1"),
-            () -> operator.createTopic(topic, 1, List.of(Cluster.FIRST_GROUP)),
-            () -> operator.createConsumerGroup(group));
-    for (Runnable change : changes) {
-      change.run();
-      pass(Duration.ofSeconds(3));
-      assertFalse(operator.isBusy());
+      new DeadLetterTool(play.client, play.group).list(letters::put);
+      play.pass(Duration.ofSeconds(5));
     }
   }
 
   private StreamConsumer consumer(String name) {
-    return new StreamConsumer(client, name, group, 0.05, false);
+    return new StreamConsumer(play.client, name, play.group, 0.05, false);
   }
 
   private List<Sent> open() {
-    return sent.stream()
-        .filter(message -> !group.hasProcessed(message) && !letters.containsKey(message))
+    return play.sent.stream()
+        .filter(message -> !play.group.hasProcessed(message) && !letters.containsKey(message))
         .toList();
-  }
-
-  private void pass(Duration span) {
-    world.pass(span, 3_000_000);
   }
 
   private static Candidates withOwnLock(Candidates some) {

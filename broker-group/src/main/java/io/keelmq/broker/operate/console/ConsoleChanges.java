@@ -49,6 +49,7 @@ record ConsoleChanges(
         change("delete-group", groups::delete),
         change("remove-topic", groups::removeTopic),
         change("reset", groups::reset),
+        change("withdraw", groups::withdraw),
         Map.entry("send", messages::send),
         Map.entry("send-again", messages::sendAgain),
         change("commit", given -> held().commitSync(given.text("topic"), given.text("id"))),

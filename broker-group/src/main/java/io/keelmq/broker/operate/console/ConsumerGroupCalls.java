@@ -1,6 +1,7 @@
 package io.keelmq.broker.operate.console;
 
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.client.Admin;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.StartAt;
 import io.keelmq.common.LiteWords;
@@ -107,6 +108,20 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
         .forEach((queue, offset) -> targets.put(queue, StartAt.offset(offset)));
     ConsoleChanges.confirmed(client, given.baseline())
         .seek(given.text("group"), given.text("topic"), targets);
+  }
+
+  /** Parks or skips one message. */
+  void withdraw(Arguments given) {
+    Admin admin = ConsoleChanges.confirmed(client, given.baseline());
+    String group = given.text("group");
+    String topic = given.text("topic");
+    int queue = (int) given.number("queue", Integer.MAX_VALUE);
+    long offset = given.number("offset", Long.MAX_VALUE);
+    if (given.flag("park")) {
+      admin.parkMessage(group, topic, queue, offset, given.text("reason"));
+    } else {
+      admin.skipMessage(group, topic, queue, offset, given.text("reason"));
+    }
   }
 
   /** A search of no time at all ends at the offsets of that moment. */

@@ -11,6 +11,7 @@ import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Backlog;
+import io.keelmq.v1.QueueOffset;
 import io.keelmq.v1.TopicActivity;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -58,6 +59,7 @@ final class Census {
       ConsumerGroup group,
       Missed missed,
       long oldestMillis,
+      Optional<QueueOffset> blocker,
       long owned,
       long consumed,
       long epoch,

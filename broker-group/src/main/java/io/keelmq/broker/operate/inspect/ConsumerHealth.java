@@ -75,7 +75,7 @@ final class ConsumerHealth {
         firstFailureMillis = failures == 0 ? millis : firstFailureMillis;
         failures += messages;
       }
-      case RELEASED, EXPIRED -> {}
+      case RELEASED, EXPIRED, SKIPPED -> {}
     }
   }
 

@@ -16,6 +16,7 @@ import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Backlog;
+import io.keelmq.v1.QueueOffset;
 import io.keelmq.v1.TopicActivity;
 import io.keelmq.v1.TopicType;
 import java.util.List;
@@ -91,6 +92,8 @@ final class Counting {
     var backlog =
         Backlog.newBuilder().setConsumerGroup(group.name()).setTopic(lags.get(0).topic().name());
     long oldestMillis = Long.MAX_VALUE;
+    long blockerMillis = Long.MAX_VALUE;
+    Optional<QueueOffset> blocker = Optional.empty();
     long consumed = 0;
     long owned = 0;
     long movedBlocked = 0;
@@ -127,6 +130,12 @@ final class Counting {
         long oldest = Math.max(lag.bounds().firstOffset(), at.committedOffset());
         for (StoredRun run : state.runs(at.topicId(), at.queue(), oldest, 1)) {
           oldestMillis = Math.min(oldestMillis, run.timeMillis());
+          if (counts.leased() > 0 && run.timeMillis() < blockerMillis) {
+            blockerMillis = run.timeMillis();
+            blocker =
+                Optional.of(
+                    QueueOffset.newBuilder().setQueue(at.queue()).setOffset(oldest).build());
+          }
         }
       }
     }
@@ -136,6 +145,7 @@ final class Counting {
         group,
         missed,
         oldestMillis,
+        blocker,
         owned,
         consumed,
         lags.get(0).progress().epoch(),

@@ -259,6 +259,9 @@ final class MessageExplainer {
     if (failed.isPresent()) {
       return sentBack(group, failed.get());
     }
+    if (state.withdrawn(new Subscription(topic.id(), group.id(), queue)).contains(offset)) {
+      return standing(State.DONE, "An operator has skipped it, or has discarded its dead letter.");
+    }
     if (isRetry && retries.isClosed(offset)) {
       return standing(State.DONE, "This retry was consumed or dropped.");
     }
@@ -394,7 +397,7 @@ final class MessageExplainer {
       ConsumerGroup group, DeadLetterReason reason) {
     return standing(
         State.DEAD_LETTERED,
-        "It is a dead letter because %s. See `keelmq dlq list %s`. Before you redeliver such letters, %s."
+        "It became a dead letter because %s. `keelmq dlq list %s` shows the letter, unless it was discarded. Before you redeliver such letters, %s."
             .formatted(
                 DeadLetterReasons.cause(reason), group.name(), DeadLetterReasons.remedy(reason)));
   }
@@ -594,6 +597,7 @@ final class MessageExplainer {
   private static MessageStanding.Builder settled(ConsumerGroup group, MessageEvent last) {
     return switch (last.getKind()) {
       case ACKNOWLEDGED -> standing(State.DONE, "It was acknowledged.");
+      case SKIPPED -> standing(State.DONE, "An operator has skipped it.");
       case FILTERED ->
           standing(
               State.FILTERED,

@@ -360,13 +360,13 @@ final class ReplicaInspection {
               if (counted.group().kind() == ConsumptionKind.LEASE
                   && isSettled
                   && !counted.group().paused()) {
-                activity.addAllProblems(
-                    its.problems(
+                its.problems(
                         backlog,
                         counted.owned(),
                         counted.moved().blocked() + unread,
                         nowMillis,
-                        ageMillis));
+                        ageMillis)
+                    .forEach(problem -> activity.addProblems(withBlocker(problem, counted)));
               }
               if (ignoresOrder(counted.group(), census.topic(pair.topicId()))) {
                 activity
@@ -378,6 +378,18 @@ final class ReplicaInspection {
               }
             });
     return activity;
+  }
+
+  private static Problem withBlocker(Problem problem, Census.OfPair counted) {
+    boolean isBlocked =
+        problem.getCause() == Problem.Cause.MESSAGE_GROUP_LOCKED
+            || problem.getCause() == Problem.Cause.CONSUMER_STUCK
+            || problem.getCause() == Problem.Cause.DELIVERIES_FAIL;
+    return counted
+        .blocker()
+        .filter(any -> isBlocked)
+        .map(blocker -> problem.toBuilder().setBlocker(blocker).build())
+        .orElse(problem);
   }
 
   private static <K, V> Map<K, V> sorted(Map<K, V> rows, Function<V, String> name) {

@@ -118,6 +118,8 @@ import io.keelmq.v1.TransferLeadershipRequest;
 import io.keelmq.v1.TransferLeadershipResponse;
 import io.keelmq.v1.UnsubscribeRequest;
 import io.keelmq.v1.UnsubscribeResponse;
+import io.keelmq.v1.WithdrawMessageRequest;
+import io.keelmq.v1.WithdrawMessageResponse;
 import io.keelmq.v1.log.BindNamespace;
 import io.keelmq.v1.log.ConfirmTime;
 import java.time.Duration;
@@ -241,6 +243,17 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         AdminGrpc.getFinishDeadLettersMethod(),
         request,
         new QueueCleaning(context)::finish);
+  }
+
+  @Override
+  public void withdrawMessage(
+      WithdrawMessageRequest request, StreamObserver<WithdrawMessageResponse> caller) {
+    change(
+        caller,
+        MessageWithdrawal.check(request),
+        AdminGrpc.getWithdrawMessageMethod(),
+        request,
+        new MessageWithdrawal(context)::withdraw);
   }
 
   @Override

@@ -237,6 +237,11 @@ final class DeliveryPlanner {
     }
   }
 
+  /** An operator has ended a lease. */
+  void revoked(LeaseKey lease) {
+    mail.post(() -> clients.revoked(lease));
+  }
+
   /** A client that polls is gone. */
   void gone(String clientId) {
     if (mayHavePolledLeases) {

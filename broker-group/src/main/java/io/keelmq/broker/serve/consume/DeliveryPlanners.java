@@ -248,6 +248,10 @@ public final class DeliveryPlanners {
             .forEach(planner -> planner.named(grew.name()));
       } else if (effect instanceof Effect.LiteNameReady ready) {
         find(ready.groupId(), ready.topicId()).ifPresent(planner -> planner.named(ready.name()));
+      } else if (effect instanceof Effect.LeaseRevoked revoked) {
+        var lease = new LeaseKey(revoked.at().queue(), revoked.generation(), revoked.lease());
+        find(revoked.at().groupId(), revoked.at().topicId())
+            .ifPresent(planner -> planner.revoked(lease));
       } else if (effect instanceof Effect.GroupResumed resumed) {
         planners.forEach(
             (key, planner) -> {

@@ -243,11 +243,24 @@ final class PlannerClients {
               leases.of(ofStream(clientId)).stream().filter(this::isVoid).toList();
           lost.forEach(leases::remove);
           if (!lost.isEmpty()) {
-            var refs =
-                LeasesLost.newBuilder().addAllLeases(lost.stream().map(LeaseKey::toRef).toList());
-            stream.consumer().sendEvent(ConsumeResponse.newBuilder().setLost(refs).build());
+            reportLost(stream, lost);
           }
         });
+  }
+
+  /** Forgets a lease that an operator has ended, and notifies its stream. */
+  void revoked(LeaseKey lease) {
+    leases
+        .find(lease)
+        .map(owned -> streams.get(owned.owner.clientId()))
+        .ifPresent(stream -> reportLost(stream, List.of(lease)));
+    leases.remove(lease);
+    polled.revoked(lease);
+  }
+
+  private static void reportLost(Attachment stream, List<LeaseKey> lost) {
+    var refs = LeasesLost.newBuilder().addAllLeases(lost.stream().map(LeaseKey::toRef).toList());
+    stream.consumer().sendEvent(ConsumeResponse.newBuilder().setLost(refs).build());
   }
 
   private boolean isVoid(LeaseKey lease) {

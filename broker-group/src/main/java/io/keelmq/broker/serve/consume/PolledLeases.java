@@ -162,6 +162,10 @@ public final class PolledLeases {
     return true;
   }
 
+  void revoked(LeaseKey lease) {
+    leases.remove(lease);
+  }
+
   /** False for a lease that an earlier copy of its poll has given back. */
   boolean has(LeaseKey lease) {
     return leases.find(lease).isPresent();

@@ -12,8 +12,10 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
+import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchRequest;
@@ -42,6 +44,9 @@ final class QueueFetch {
   private static final int MAX_ENTRY_TRIES = 10;
 
   private static final long ENTRY_RETRY_MILLIS = 5;
+
+  /** Stands for an offset after all messages. */
+  private static final long NONE = Long.MAX_VALUE;
 
   private final Executor reads;
   private final ServerContext context;
@@ -216,7 +221,9 @@ final class QueueFetch {
     // compared.
     List<FilterText> memberFilters =
         group.isPresent() ? state.memberFilters(topic.get().id(), group.get().id()) : List.of();
-    if (onlyFromMemory && (!memberFilters.isEmpty() || topic.get().isLite())) {
+    long withdrawn =
+        group.isPresent() && offset >= 0 ? nextWithdrawn(state, topic.get(), group.get()) : NONE;
+    if (onlyFromMemory && (!memberFilters.isEmpty() || topic.get().isLite() || withdrawn != NONE)) {
       return Optional.empty();
     }
     Optional<RetryView> retries =
@@ -224,7 +231,9 @@ final class QueueFetch {
             ? Optional.of(state.retries(request.getConsumerGroup()))
                 .filter(its -> its.hasMarksIn(topic.get()))
             : Optional.empty();
-    if (offset >= bounds.firstOffset() && offset <= bounds.endOffset() && !isPaused) {
+    if (offset == withdrawn) {
+      response.setNextOffset(Math.max(offset + 1, bounds.firstOffset()));
+    } else if (offset >= bounds.firstOffset() && offset <= bounds.endOffset() && !isPaused) {
       var scan =
           new QueueScan(
               state, context.replica().log(), topic.get().id(), request, filter, memberFilters);
@@ -232,7 +241,7 @@ final class QueueFetch {
         if (!scan.readFromMemoryTo(bounds.endOffset())) {
           return Optional.empty();
         }
-      } else if (!scan.readTo(bounds.endOffset())) {
+      } else if (!scan.readTo(Math.min(withdrawn, bounds.endOffset()))) {
         return tryAgain();
       }
       for (ReadBatch batch : scan.batches()) {
@@ -246,6 +255,7 @@ final class QueueFetch {
       FetchProgress.Builder progress =
           progress(state, topic.get()).toBuilder()
               .setPaused(isPaused)
+              .setWithdrawn(offset == withdrawn)
               .setMarksRetries(retries.isPresent());
       if (retries.isPresent()) {
         long groupId = group.orElseThrow().id();
@@ -264,6 +274,14 @@ final class QueueFetch {
       response.setProgress(progress);
     }
     return Optional.of(new Answer.Final<>(response.build()));
+  }
+
+  /** The first message from the request's offset on that an operator has parked or skipped. */
+  private long nextWithdrawn(StateView state, Topic topic, StateRecords.ConsumerGroup group) {
+    OffsetSet all = state.withdrawn(new Subscription(topic.id(), group.id(), request.getQueue()));
+    return all.isEmpty() || all.last() < request.getOffset()
+        ? NONE
+        : all.between(request.getOffset(), NONE).first();
   }
 
   private static void add(FetchProgress.Builder progress, Topic topic, List<FilterText> filters) {

@@ -70,6 +70,8 @@ public final class ReplyMapper {
           ACCESS_CHANGED,
           NOT_CONVERTIBLE,
           NOT_IMPORTING,
+          NOT_WITHDRAWABLE,
+          BATCH_CHANGED,
           NAMESPACE_BOUND,
           LIMIT_REACHED,
           MEMBERSHIP,
@@ -200,6 +202,7 @@ public final class ReplyMapper {
         .setFilter(missed.of(Missed.Cause.FILTER))
         .setReset(missed.of(Missed.Cause.RESET))
         .setExpiry(missed.of(Missed.Cause.EXPIRY))
+        .setSkip(missed.of(Missed.Cause.SKIP))
         .setLastLossMillis(timeline.clockMillis(missed.lastLossMillis()))
         .build();
   }

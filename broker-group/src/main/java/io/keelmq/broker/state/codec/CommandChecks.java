@@ -122,6 +122,7 @@ final class CommandChecks {
           END_SUBSCRIPTION,
           SEEK_OFFSETS,
           FINISH_DEAD_LETTERS,
+          WITHDRAW_MESSAGE,
           TRIM_QUEUES ->
           requireKnownValues(change);
       default -> throw new IllegalArgumentException("a guard around " + change.getCommandCase());

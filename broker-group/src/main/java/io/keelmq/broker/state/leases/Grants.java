@@ -193,16 +193,20 @@ public final class Grants {
     if (!granting.maySkip() && named(grant, first).size() < grant.getToOffset() - first) {
       return 0;
     }
+    OffsetSet withdrawn = queue.moveTo(grant.getToOffset());
     for (long from = retained; from < grant.getFromOffset(); from += Limits.GAP_BATCH_MESSAGES) {
       long count = Math.min(Limits.GAP_BATCH_MESSAGES, grant.getFromOffset() - from);
-      queue.add(LeaseBatch.ready(queue.nextId(), OffsetSet.range(from, (int) count), 0, 0));
+      OffsetSet lost = OffsetSet.range(from, (int) count).minus(withdrawn);
+      if (!lost.isEmpty()) {
+        queue.add(LeaseBatch.ready(queue.nextId(), lost, 0, 0));
+      }
     }
-    queue.moveTo(grant.getToOffset());
     if (first >= grant.getToOffset()) {
       return gap;
     }
     OffsetSet left =
-        queue.withoutDeleted(OffsetSet.range(first, (int) (grant.getToOffset() - first)));
+        queue.withoutDeleted(
+            OffsetSet.range(first, (int) (grant.getToOffset() - first)).minus(withdrawn));
     for (Candidates candidates : grant.getCandidatesList()) {
       long hash = queue.isFifo() ? candidates.getMessageGroupHash() : 0;
       OffsetSet taken =
@@ -217,7 +221,7 @@ public final class Grants {
       }
     }
     for (Waits waits : grant.getWaitsList()) {
-      left = left.minus(await(granting, grant, waits, left));
+      left = left.minus(await(granting, grant, waits, left, withdrawn));
     }
     granting.pass(left);
     return gap;
@@ -260,7 +264,8 @@ public final class Grants {
    * Lets messages of a grant from the cursor wait for consumers with other filters. Returns these
    * messages.
    */
-  private static OffsetSet await(Granting granting, Grant grant, Waits waits, OffsetSet left) {
+  private static OffsetSet await(
+      Granting granting, Grant grant, Waits waits, OffsetSet left, OffsetSet withdrawn) {
     QueueLeases queue = granting.queue();
     long hash = queue.isFifo() ? waits.getMessageGroupHash() : 0;
     OffsetSet taken = OffsetSet.of(waits.getOffsets());
@@ -279,7 +284,11 @@ public final class Grants {
       queue.messageGroups().block(hash, taken, 0);
     } else {
       LeaseId id = queue.nextId();
-      queue.add(LeaseBatch.ready(id, taken, 0, hash).waitingFor(granting.wanted(waits)));
+      LeaseBatch batch = LeaseBatch.ready(id, taken, 0, hash);
+      // The filters are those of the first message. Without it, any consumer has to examine the
+      // rest.
+      boolean isKnown = !withdrawn.contains(firstThatWaits(grant, hash));
+      queue.add(isKnown ? batch.waitingFor(granting.wanted(waits)) : batch);
       queue.messageGroups().hold(hash, id);
     }
     return taken;

@@ -16,6 +16,7 @@ import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.topics.Subscriptions;
+import io.keelmq.broker.state.topics.WithdrawnOffsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -272,7 +273,8 @@ public final class LeaseQueries {
     if (lite.isPresent()) {
       return lite.get().outstanding(wanted);
     }
-    OffsetSet[] found = {wanted.between(cursor.get().nextOffset(), Long.MAX_VALUE)};
+    OffsetSet unread = wanted.between(cursor.get().nextOffset(), Long.MAX_VALUE);
+    OffsetSet[] found = {unread.minus(WithdrawnOffsets.find(tables, at))};
     // Blocked messages are read first: if they are unlocked in the meantime, they become the newest
     // batch.
     if (cursor.get().blocked() > 0) {

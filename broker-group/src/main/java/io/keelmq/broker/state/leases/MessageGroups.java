@@ -16,6 +16,7 @@ import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * The message groups of a FIFO consumer group in one queue. One batch at a time locks a message
@@ -130,6 +131,36 @@ final class MessageGroups {
     put(hash, new MessageGroupRow(batch.id(), row.firstBlocked(), row.lastBlocked()));
   }
 
+  /**
+   * Removes one blocked message. Returns the attempts that it has used; empty if it is not blocked.
+   */
+  OptionalInt unblock(long hash, long offset) {
+    Optional<MessageGroupRow> lock = find(hash).filter(MessageGroupRow::hasBlocked);
+    Optional<BlockedRow> found =
+        lock.filter(row -> row.firstBlocked() <= offset)
+            .map(row -> blockedUpTo(hash, row, offset))
+            .filter(row -> row.offsets().contains(offset));
+    if (found.isEmpty()) {
+      return OptionalInt.empty();
+    }
+    MessageGroupRow row = lock.get();
+    long key = found.get().offsets().first();
+    int attempt = found.get().attempt();
+    OffsetSet left = found.get().offsets().minus(OffsetSet.of(offset));
+    queue.addBlocked(-1);
+    if (key == row.firstBlocked()) {
+      put(hash, withoutFirst(hash, row, left, attempt));
+      return OptionalInt.of(attempt);
+    }
+    tables.delete(Table.LEASES, LeaseKeys.blocked(queue.at(), queue.generation(), hash, key));
+    if (!left.isEmpty()) {
+      putBlocked(hash, new BlockedRow(left, attempt));
+    }
+    long last = blockedUpTo(hash, row, Long.MAX_VALUE).offsets().first();
+    put(hash, new MessageGroupRow(row.holder(), row.firstBlocked(), last));
+    return OptionalInt.of(attempt);
+  }
+
   /** Deletes the batch and the blocked messages of a name in a lite topic, if it has any. */
   void drop(long nameId) {
     Optional<MessageGroupRow> lock = find(nameId);
@@ -226,13 +257,19 @@ final class MessageGroups {
       long only = left.isEmpty() ? MessageGroupRow.NONE : left.first();
       return new MessageGroupRow(row.holder(), only, only);
     }
-    byte[] from = LeaseKeys.blocked(queue.at(), queue.generation(), hash, row.firstBlocked() + 1);
     byte[] end = Keys.after(LeaseKeys.blockedOf(queue.at(), queue.generation(), hash));
-    var next = tables.range(Table.LEASES, from, end, 1).get(0);
+    var next = tables.range(Table.LEASES, key, end, 1).get(0);
     return new MessageGroupRow(
         row.holder(),
         LeaseRows.blocked(next.value()).offsets().first(),
         left.isEmpty() ? row.lastBlocked() : Math.max(row.lastBlocked(), left.first()));
+  }
+
+  /** The last row that begins at or before an offset, which is not before the first row. */
+  private BlockedRow blockedUpTo(long hash, MessageGroupRow row, long offset) {
+    byte[] from = LeaseKeys.blocked(queue.at(), queue.generation(), hash, row.firstBlocked());
+    byte[] to = LeaseKeys.blocked(queue.at(), queue.generation(), hash, offset);
+    return LeaseRows.blocked(tables.floor(Table.LEASES, from, to).orElseThrow().value());
   }
 
   private BlockedRow firstBlocked(long hash, MessageGroupRow row) {

@@ -25,6 +25,7 @@ import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.Deletions;
 import io.keelmq.broker.state.topics.MissedMessages;
 import io.keelmq.broker.state.topics.Queues;
+import io.keelmq.broker.state.topics.WithdrawnOffsets;
 import java.util.Optional;
 
 /**
@@ -139,11 +140,19 @@ final class QueueLeases {
     return nextOffset;
   }
 
-  void moveTo(long offset) {
+  /** Moves the cursor forward. Returns the withdrawn messages that it has passed. */
+  OffsetSet moveTo(long offset) {
     if (nextOffset < firstOffset()) {
       missed.countUnread(at, nextOffset);
     }
     nextOffset = Math.max(nextOffset, offset);
+    OffsetSet withdrawn = WithdrawnOffsets.find(tables, at);
+    if (withdrawn.isEmpty()) {
+      return withdrawn;
+    }
+    OffsetSet passed = withdrawn.between(0, nextOffset);
+    WithdrawnOffsets.remove(tables, at, passed);
+    return passed;
   }
 
   /** The queue's oldest retained offset. */
@@ -226,6 +235,13 @@ final class QueueLeases {
     }
   }
 
+  /** Reports that the consumer of a batch, if it has one, cannot settle it any more. */
+  void revoked(LeaseBatch batch) {
+    if (!batch.clientId().isEmpty()) {
+      step.add(new Effect.LeaseRevoked(at, generation(), batch.id()));
+    }
+  }
+
   /** Moves messages that are in no batch to the dead letter topic, at once or step by step. */
   void deadLetter(OffsetSet offsets, Failure failure) {
     OffsetSet left = offsets.minus(step.deadLetter(this, offsets, failure));
@@ -270,7 +286,7 @@ final class QueueLeases {
     missed.deleted(at, offsets, nowMillis());
   }
 
-  /** Counts messages of a lite topic that the group misses. */
+  /** Counts messages that the group misses, and that are not counted yet. */
   void addMissed(Cause cause, long messages) {
     missed.add(at, cause, messages, nowMillis());
   }

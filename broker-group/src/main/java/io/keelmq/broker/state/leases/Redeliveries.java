@@ -21,6 +21,7 @@ import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.RetryIndex;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
+import io.keelmq.broker.state.topics.WithdrawnOffsets;
 import io.keelmq.v1.log.ImportRetries.Retry;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -112,6 +113,7 @@ public final class Redeliveries {
       long end = Queues.find(tables, retries.id(), queue).endOffset();
       var runs = new ArrayList<StoredRun>();
       for (Letter letter : letters) {
+        letter.source().ifPresent(source -> restore(group, source));
         runs.add(asRetry(letter, new Source(retries.id(), queue, end + runs.size())));
       }
       queues.appendStored(entry, retries, queue, runs, effects);
@@ -188,6 +190,11 @@ public final class Redeliveries {
     return new Subscription(source.topicId(), group.id(), source.queue());
   }
 
+  /** The message may have been parked. If it fails again, it must get a retry. */
+  private void restore(ConsumerGroup group, Source source) {
+    WithdrawnOffsets.remove(tables, subscription(group, source), OffsetSet.of(source.offset()));
+  }
+
   private void makeReady(QueueLeases queue, List<Letter> letters) {
     Map<Long, OffsetSet> byMessageGroup = new LinkedHashMap<>();
     OffsetSet all = OffsetSet.EMPTY;
@@ -199,7 +206,8 @@ public final class Redeliveries {
         all = all.plus(one);
       }
     }
-    // After a reset, the group gets some of them anyway.
+    WithdrawnOffsets.remove(tables, queue.at(), all);
+    // The group gets some of them anyway, after a reset or if it has not reached a parked message.
     OffsetSet outstanding = LeaseQueries.outstanding(tables, queue.at(), queue.generation(), all);
     byMessageGroup.forEach((hash, offsets) -> add(queue, hash, offsets.minus(outstanding), 0, 0));
   }

@@ -14,6 +14,7 @@ import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.MissedMessages;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Subscriptions;
+import io.keelmq.broker.state.topics.WithdrawnOffsets;
 import io.keelmq.v1.log.LogQueueOffset;
 import java.util.List;
 import java.util.TreeMap;
@@ -70,7 +71,8 @@ public final class ResetSkips {
     missed.countUnread(at, position);
     long unreadFrom = Math.max(firstOffset, missed.uncountedFrom(at, position));
     long expired = missed.passExpired(at, position, target, nowMillis);
-    missed.add(at, Cause.RESET, target - unreadFrom - expired, nowMillis);
+    long withdrawn = WithdrawnOffsets.find(tables, at).between(unreadFrom, target).size();
+    missed.add(at, Cause.RESET, target - unreadFrom - expired - withdrawn, nowMillis);
     long finished =
         Subscriptions.cursor(tables, at)
             .filter(cursor -> unsettled(cursor) > 0)

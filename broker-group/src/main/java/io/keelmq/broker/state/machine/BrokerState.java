@@ -4,6 +4,7 @@ import io.keelmq.broker.state.leases.AwaitedMessageGroups;
 import io.keelmq.broker.state.leases.FinishedLetters;
 import io.keelmq.broker.state.leases.Grants;
 import io.keelmq.broker.state.leases.LeaseStep;
+import io.keelmq.broker.state.leases.LeaseWithdrawals;
 import io.keelmq.broker.state.leases.Leases;
 import io.keelmq.broker.state.leases.LiteGroups;
 import io.keelmq.broker.state.leases.LiteSubscriptions;
@@ -16,6 +17,7 @@ import io.keelmq.broker.state.model.Applied;
 import io.keelmq.broker.state.model.Capacity;
 import io.keelmq.broker.state.model.CommandLevels;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterSettings;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Feature;
@@ -31,6 +33,7 @@ import io.keelmq.broker.state.offsets.Conversions;
 import io.keelmq.broker.state.offsets.ImportedRetries;
 import io.keelmq.broker.state.offsets.KeptMessages;
 import io.keelmq.broker.state.offsets.MemberFilters;
+import io.keelmq.broker.state.offsets.OffsetWithdrawals;
 import io.keelmq.broker.state.offsets.QueueLocks;
 import io.keelmq.broker.state.offsets.Retries;
 import io.keelmq.broker.state.rows.Capacities;
@@ -67,6 +70,7 @@ import io.keelmq.broker.state.topics.RetryMarks;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Topics;
 import io.keelmq.broker.state.topics.Trims;
+import io.keelmq.broker.state.topics.Withdrawal;
 import io.keelmq.v1.log.HandOver;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.PutTopic;
@@ -126,6 +130,8 @@ public final class BrokerState {
   private final Conversions conversions;
   private final ImportedRetries importedRetries;
   private final FinishedLetters finishedLetters;
+  private final LeaseWithdrawals leaseWithdrawals;
+  private final OffsetWithdrawals offsetWithdrawals;
 
   private Applied applied;
 
@@ -201,6 +207,9 @@ public final class BrokerState {
     this.trims = new Trims(this.tables, deadlines);
     var redeliveries = new Redeliveries(this.tables, leases, queues, retryTopics);
     this.finishedLetters = new FinishedLetters(this.tables, trims, redeliveries);
+    this.leaseWithdrawals = new LeaseWithdrawals(this.tables, leases);
+    this.offsetWithdrawals =
+        new OffsetWithdrawals(this.tables, groups, retries, retryDrops, deadLetters);
     this.importedRetries =
         new ImportedRetries(this.tables, deadlines, retryTopics, held, redeliveries, messageIds);
   }
@@ -244,7 +253,8 @@ public final class BrokerState {
     // The leader repeats such a change with the same origin, and no copy of the old command can
     // succeed.
     if (!(outcome.reply() instanceof Reply.Rejected rejected
-        && rejected.reason() == Rejection.ACCESS_CHANGED)) {
+        && (rejected.reason() == Rejection.ACCESS_CHANGED
+            || rejected.reason() == Rejection.BATCH_CHANGED))) {
       replies.remember(stamped, origin.get(), outcome.reply());
     }
     return outcome;
@@ -371,6 +381,9 @@ public final class BrokerState {
       case ASSIGN_POPS -> groups.assignPops(entry, command.getAssignPops());
       case PAUSE_CONSUMER_GROUP -> groups.pause(entry, command.getPauseConsumerGroup());
       case FINISH_DEAD_LETTERS -> finishedLetters.apply(entry, command.getFinishDeadLetters());
+      case WITHDRAW_MESSAGE ->
+          Withdrawal.apply(
+              tables, deadLetterTopics, command.getWithdrawMessage(), one -> withdraw(entry, one));
       case SETTLE_LEASES -> settlements.apply(entry, command.getSettleLeases());
       case RECALL_MESSAGE -> held.recall(entry, command.getRecallMessage());
       case END_TRANSACTION -> held.end(entry, command.getEndTransaction());
@@ -421,6 +434,18 @@ public final class BrokerState {
         entry,
         handOver,
         offset -> known.of(handOver.getTopicId(), handOver.getQueue(), offset).isPresent());
+  }
+
+  private Outcome withdraw(LogEntryInfo entry, Withdrawal withdrawal) {
+    if (withdrawal.group().kind() == ConsumptionKind.LEASE) {
+      return leaseWithdrawals.apply(entry, withdrawal);
+    }
+    boolean isDeadLetter =
+        new RetryView(tables, withdrawal.group().name())
+            .of(withdrawal.topic().id(), withdrawal.at().queue(), withdrawal.offset())
+            .filter(standing -> standing.stage() == RetryView.Stage.DEAD_LETTER)
+            .isPresent();
+    return offsetWithdrawals.apply(entry, withdrawal, isDeadLetter);
   }
 
   private Outcome seek(LogEntryInfo entry, SeekOffsets seek) {

@@ -94,7 +94,10 @@ public final class QueueLag {
     Counts deleted = lite.isPresent() ? Counts.NONE : before(bounds.firstOffset());
     this.retries = state.retries(group.name());
     long next = Math.max(bounds.firstOffset(), cursor.nextOffset());
-    long closed = Math.min(retries.closedFrom(topic, next), all.unread() - deleted.unread());
+    long closed =
+        Math.min(
+            retries.closedFrom(topic, next) + withdrawnBefore(bounds.endOffset()),
+            all.unread() - deleted.unread());
     // A message that was sent back is unread until the commit passes it, and counts only once.
     this.retrying = retries.waitingExcept(topic.id(), progress.queue(), next, bounds.endOffset());
     this.retained =
@@ -253,7 +256,11 @@ public final class QueueLag {
     Counts below = before(Math.min(offset, bounds.endOffset()));
     Counts deleted = before(bounds.firstOffset());
     return Math.max(
-        0, below.total() - (deleted.total() - deleted.leased()) - expiredBefore(offset));
+        0,
+        below.total()
+            - (deleted.total() - deleted.leased())
+            - expiredBefore(offset)
+            - withdrawnBefore(offset));
   }
 
   /** The queues that this one replaced, newest first, while its lag may wait for their messages. */
@@ -276,6 +283,14 @@ public final class QueueLag {
     return group.settings().selectsNames(topic)
         ? 0
         : state.countExpired(topic, cursor.nextOffset(), offset);
+  }
+
+  /** The unread messages that are parked or skipped. Such retries count as closed instead. */
+  private long withdrawnBefore(long offset) {
+    long next = Math.max(bounds.firstOffset(), cursor.nextOffset());
+    return next >= offset || retries.hasMarksIn(topic)
+        ? 0
+        : state.withdrawn(subscription()).between(next, offset).size();
   }
 
   private Optional<List<Long>> awaited() {

@@ -81,6 +81,7 @@ import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.TimerKeys;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.broker.state.topics.WithdrawnOffsets;
 import io.keelmq.v1.log.AdvanceTime;
 import io.keelmq.v1.log.AssignPops;
 import io.keelmq.v1.log.ConvertConsumerGroup;
@@ -316,6 +317,11 @@ public final class StateView {
   /** The retained offsets of a dead letter topic's queue that are finished. */
   public OffsetSet finishedLetters(Topic topic, int queue) {
     return FinishedLetters.find(tables, topic, queue);
+  }
+
+  /** See {@link WithdrawnOffsets}. */
+  public OffsetSet withdrawn(Subscription at) {
+    return WithdrawnOffsets.find(tables, at);
   }
 
   public LiteView lite(long topicId) {

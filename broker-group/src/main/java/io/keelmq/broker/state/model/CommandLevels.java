@@ -66,6 +66,7 @@ public final class CommandLevels {
       case DEMOTE_REPLICA -> Feature.DEMOTED_VOTERS.level();
       case FOLLOW_CLOCKS, CONFIRM_TIME -> Feature.TIME_JUMPS.level();
       case SET_MEMBER_FILTERS, HAND_OVER -> Feature.HAND_OVERS.level();
+      case WITHDRAW_MESSAGE -> Feature.WITHDRAWN_MESSAGES.level();
       case BIND_NAMESPACE -> Feature.NAMESPACE_BINDINGS.level();
 
       // The level of the other commands depends on their content.

@@ -30,7 +30,9 @@ public enum DeadLetterReason {
    * Another member of a Remoting group wanted the message, and could not get it. A retry has this
    * reason while it waits for that member.
    */
-  NOT_HANDED_OVER(7);
+  NOT_HANDED_OVER(7),
+  /** An operator has parked the message. */
+  PARKED(8);
 
   private final int code;
 

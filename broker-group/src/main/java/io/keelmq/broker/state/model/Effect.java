@@ -77,6 +77,7 @@ public sealed interface Effect {
     RELEASED,
     EXPIRED,
     FILTERED,
+    SKIPPED,
     DEAD_LETTERED
   }
 
@@ -105,6 +106,9 @@ public sealed interface Effect {
    * The offsets of a consumer group of kind offset were reset at a topic, and its epoch has risen.
    */
   record OffsetsReset(String consumerGroup, String topic) implements Effect {}
+
+  /** A lease has ended without its consumer, because an operator has withdrawn a message. */
+  record LeaseRevoked(Subscription at, int generation, LeaseId lease) implements Effect {}
 
   /** A consumer group that was paused gets messages again. */
   record GroupResumed(long groupId) implements Effect {}

@@ -180,7 +180,9 @@ public enum Feature {
   /** A grant can lease the next messages of a queue without naming them, in their own entry. */
   EARLY_GRANTS(7),
   /** A message replaces or cancels the timer of a key, and a half message can have a delay. */
-  TIMER_OPTIONS(7);
+  TIMER_OPTIONS(7),
+  /** An operator parks or skips one message for one consumer group. */
+  WITHDRAWN_MESSAGES(7);
 
   private final int level;
 

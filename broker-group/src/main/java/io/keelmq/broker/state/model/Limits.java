@@ -300,6 +300,9 @@ public final class Limits {
   /** Characters of the error that a dead letter keeps. */
   public static final int MAX_ERROR = 200;
 
+  /** Withdrawn messages that a consumer group has yet to pass in one queue. They share a row. */
+  public static final int MAX_WITHDRAWN = 1_000;
+
   /** The maximum number of rows in one {@link RelocateBodies}. */
   public static final int MAX_RELOCATED_ROWS = 512;
 

@@ -24,7 +24,9 @@ public record Missed(Map<Cause, Long> counts, long lastLossMillis, long lastLoss
     /** The group was reset past the message, or the message was purged. */
     RESET(4),
     /** The lite topic of the message has expired. */
-    EXPIRY(5);
+    EXPIRY(5),
+    /** An operator has skipped the message. */
+    SKIP(6);
 
     private final int code;
 
@@ -42,12 +44,12 @@ public record Missed(Map<Cause, Long> counts, long lastLossMillis, long lastLoss
           return cause;
         }
       }
-      throw new IllegalStateException("stored cause " + code + ", expected 1 to 5");
+      throw new IllegalStateException("stored cause " + code + ", expected 1 to 6");
     }
 
-    /** Whether the group was too slow. A filter and a reset skip messages on purpose. */
+    /** Whether the group was too slow. Filters and operators skip messages on purpose. */
     public boolean isLoss() {
-      return this != FILTER && this != RESET;
+      return this != FILTER && this != RESET && this != SKIP;
     }
   }
 

@@ -39,6 +39,10 @@ public enum Rejection {
   NOT_CONVERTIBLE(26),
   /** A {@link Capacity} is used up, and waiting a moment does not help. */
   LIMIT_REACHED(27),
+  /** The consumer group has finished the message, or has not got far enough to withdraw it. */
+  NOT_WITHDRAWABLE(51),
+  /** The message has changed its batch after the leader looked it up. */
+  BATCH_CHANGED(52),
   /** The consumer group has begun to consume the topic, or has no imported offsets in it. */
   NOT_IMPORTING(30),
   ILLEGAL_LITE_NAME(33),

@@ -332,7 +332,15 @@ public final class StateRecords {
       String clientId,
       String attemptId,
       long deadlineMillis,
-      Unanswered unanswered) {}
+      Unanswered unanswered) {
+    /** Whether one poll of a client has got this batch and another one. */
+    public boolean isOfSamePoll(Batch other) {
+      return !attemptId.isEmpty()
+          && attemptId.equals(other.attemptId)
+          && clientId.equals(other.clientId)
+          && !id.equals(other.id);
+    }
+  }
 
   /**
    * A pending run, which has no offset yet.

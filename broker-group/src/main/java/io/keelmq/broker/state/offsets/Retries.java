@@ -30,6 +30,7 @@ import io.keelmq.broker.state.topics.RetryMarks;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
+import io.keelmq.broker.state.topics.WithdrawnOffsets;
 import io.keelmq.v1.log.HandOver;
 import io.keelmq.v1.log.OpenGroupTopic;
 import io.keelmq.v1.log.SendBack;
@@ -95,6 +96,11 @@ public record Retries(
         run.get()
             .part(command.getOffset(), 1, source.withReconsumeTimes(command.getReconsumeTimes()));
     var effects = new ArrayList<Effect>();
+    if (isWithdrawn(group, source)
+        || isWithdrawn(group, new Source(topic.id(), command.getQueue(), command.getOffset()))) {
+      // Its consumer had it when the operator withdrew it.
+      return Outcome.of(new Reply.Done());
+    }
     if (isDead) {
       deadLetters.deadLetter(
           entry, group, message, new Failure(DeadLetterReason.RETRIES_USED_UP, 0, ""), effects);
@@ -176,6 +182,11 @@ public record Retries(
     return new Outcome(new Reply.Done(), effects);
   }
 
+  private boolean isWithdrawn(ConsumerGroup group, Source message) {
+    var at = new Subscription(message.topicId(), group.id(), message.queue());
+    return WithdrawnOffsets.find(tables, at).contains(message.offset());
+  }
+
   /** After a reset, which raises the epoch, the same message can fail again. */
   private String id(ConsumerGroup group, Topic topic, SendBack command) {
     long epoch = Subscriptions.epoch(tables, group.id(), topic.id());
@@ -183,7 +194,7 @@ public record Retries(
   }
 
   /** A retry of a retry keeps the source of the first one. */
-  private Source source(Topic topic, int queue, long offset, StoredRun run) {
+  public Source source(Topic topic, int queue, long offset, StoredRun run) {
     return run.source()
         .filter(any -> RetryTopics.isPart(tables, topic))
         .orElseGet(() -> new Source(topic.id(), queue, offset));

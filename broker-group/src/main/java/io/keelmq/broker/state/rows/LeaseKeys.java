@@ -72,6 +72,9 @@ public final class LeaseKeys {
   /** The counts of missed messages at {@link #NO_QUEUE}, and their marks in each queue. */
   public static final char MISSED = 'M';
 
+  /** The messages that an operator has withdrawn before the group passed them. */
+  public static final char WITHDRAWN = 'Q';
+
   /** Sorts after all queues. */
   static final int NO_QUEUE = -1;
 
@@ -130,6 +133,10 @@ public final class LeaseKeys {
 
   public static byte[] queueStart(Subscription at) {
     return of(at, QUEUE_START, 0).done();
+  }
+
+  public static byte[] withdrawn(Subscription at) {
+    return of(at, WITHDRAWN, 0).done();
   }
 
   public static byte[] missed(long topicId, long groupId) {

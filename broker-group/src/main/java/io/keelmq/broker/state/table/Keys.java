@@ -79,6 +79,7 @@ import java.util.Arrays;
  *            I offset                         an imported retry that the group has not got yet
  *            J                                number of those
  *            M                                offsets before which no message counts as missed
+ *            Q                                offsets that an operator has parked or skipped
  *            H generation                     message groups that wait for the earlier queues
  *            L generation, index, ordinal     batch that is leased or ready
  *            R generation, first offset, L    ready batches by offset
@@ -152,11 +153,12 @@ public final class Keys {
   }
 
   /**
-   * Whether a pull without messages may read the row. Of the leases, those are only rows B and D.
+   * Whether a pull without messages may read the row. Of the leases, those are only rows B, D and
+   * Q.
    */
   public static boolean isCacheable(Table table, byte[] key) {
     return table == Table.CATALOG
-        || (table == Table.LEASES && key.length == 21 && (key[20] == 'B' || key[20] == 'D'))
+        || (table == Table.LEASES && key.length == 21 && "BDQ".indexOf(key[20]) >= 0)
         || (table == Table.META && Arrays.equals(key, timeline()))
         || isOfSettings(table, key);
   }

@@ -828,6 +828,10 @@ public final class ConsumerGroups {
       subscriptions.subscribe(topic.get(), group.get());
     }
     long groupId = group.get().id();
+    for (var target : command.getOffsetsList()) {
+      WithdrawnOffsets.clear(
+          tables, new Subscription(topic.get().id(), groupId, target.getQueue()));
+    }
     long epoch = Subscriptions.epoch(tables, groupId, topic.get().id()) + 1;
     tables.put(Table.CATALOG, Keys.epoch(groupId, topic.get().id()), Rows.int64(epoch));
     if (group.get().kind() == ConsumptionKind.OFFSET) {

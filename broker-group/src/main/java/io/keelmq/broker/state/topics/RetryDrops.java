@@ -5,6 +5,8 @@ import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.HeldRun;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Deadlines;
@@ -115,6 +117,18 @@ public record RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) 
         .orElse(outcome);
   }
 
+  /** A retry of one message that waits or is due. */
+  public Optional<StoredRun> openRetry(Topic part, Subscription at, long offset) {
+    return retriesOf(part, at, offset).stream()
+        .flatMap(retry -> openRun(part, retry).stream())
+        .findFirst();
+  }
+
+  /** Drops the retries of one message at once, and does not count them as missed. */
+  public void dropRetries(LogEntryInfo entry, Topic part, Subscription at, long offset) {
+    retriesOf(part, at, offset).forEach(retry -> drop(entry, part, retry));
+  }
+
   /** Returns true when a part has nothing more to drop. */
   public boolean step(LogEntryInfo entry, long partId) {
     Optional<Topic> part = Topics.find(tables, partId);
@@ -174,11 +188,28 @@ public record RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) 
     // After the end of a subscription or a topic, the group does not want its messages.
     if (Topics.find(tables, source.topicId()).isPresent()
         && Subscriptions.exists(tables, source.groupId(), source.topicId())
-        && (retry.held().isPresent()
-            || (retry.offset() >= RetryTopics.consumed(tables, part)
-                && RetryMarks.isOpen(tables, part.id(), retry.offset())))) {
+        && openRun(part, retry).isPresent()) {
       new MissedMessages(tables).add(source, Missed.Cause.RESET, 1, entry.timeMillis());
     }
+    drop(entry, part, retry);
+  }
+
+  /** Empty if the retry is consumed or dropped. */
+  private Optional<StoredRun> openRun(Topic part, RetryIndex.Entry retry) {
+    if (retry.held().isPresent()) {
+      return HeldMessages.run(tables, part.id(), retry.held().get()).map(HeldRun::run);
+    }
+    return Queues.runAt(tables, part.id(), retry.queue(), retry.offset())
+        .filter(any -> retry.offset() >= RetryTopics.consumed(tables, part))
+        .filter(any -> RetryMarks.isOpen(tables, part.id(), retry.offset()));
+  }
+
+  private List<RetryIndex.Entry> retriesOf(Topic part, Subscription at, long offset) {
+    Range range = Range.of(part.id(), at.topicId(), at.queue(), offset, offset + 1);
+    return RetryIndex.entries(tables, range, PER_STEP);
+  }
+
+  private void drop(LogEntryInfo entry, Topic part, RetryIndex.Entry retry) {
     retry
         .held()
         .ifPresentOrElse(

@@ -121,7 +121,7 @@ public final class RetryIndex {
         .isPresent();
   }
 
-  /** A stored run of any topic has got an offset. Dead letters of lease groups have no rows. */
+  /** A stored run of any topic has got an offset. Dead letters of lease groups need no rows. */
   static void placed(
       Tables tables, LogEntryInfo entry, Topic topic, int queue, long offset, StoredRun run) {
     if (run.source().isEmpty() || !isKept(tables)) {
@@ -131,7 +131,8 @@ public final class RetryIndex {
     boolean isRetry = RetryTopics.isPart(tables, topic);
     if (isRetry
         || source.reconsumeTimes() > 0
-        || source.failure().reason() == DeadLetterReason.NOT_HANDED_OVER) {
+        || source.failure().reason() == DeadLetterReason.NOT_HANDED_OVER
+        || source.failure().reason() == DeadLetterReason.PARKED) {
       tables.put(Table.CATALOG, key(topic.id(), source, offset, ~queue), Rows.int64(entry.index()));
     }
     if (isRetry) {

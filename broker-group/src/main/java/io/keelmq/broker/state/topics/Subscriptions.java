@@ -497,6 +497,7 @@ public final class Subscriptions {
   }
 
   private void deleteOffset(Subscription at) {
+    WithdrawnOffsets.clear(tables, at);
     deleteIfPresent(Table.LEASES, LeaseKeys.queueStart(at));
     deleteIfPresent(Table.CATALOG, Keys.committed(at.topicId(), at.groupId(), at.queue()));
   }

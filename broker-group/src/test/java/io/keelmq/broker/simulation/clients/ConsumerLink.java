@@ -139,6 +139,7 @@ final class ConsumerLink {
         wasOpened = true;
         onOpened.run();
       }
+      case LOST -> response.getLost().getLeasesList().forEach(leases::remove);
       case DELIVERY -> delivered(response.getDelivery());
       case RECEIPT -> confirmed(response.getReceipt());
       default -> client.model().failed(name, response.getEventCase().name());

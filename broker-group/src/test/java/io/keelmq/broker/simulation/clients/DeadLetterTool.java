@@ -5,11 +5,14 @@ import io.keelmq.broker.simulation.oracle.Subscription;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.AlterConsumerGroupRequest;
+import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.DeadLetterReason;
+import io.keelmq.v1.DescribeConsumerGroupRequest;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.StreamsGrpc;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** What an operator does about the dead letters of a consumer group in one broker group. */
 public record DeadLetterTool(Client client, Subscription group) {
@@ -27,6 +30,20 @@ public record DeadLetterTool(Client client, Subscription group) {
         error -> {
           throw new AssertionError(error.getMessage());
         });
+  }
+
+  /** Reports what each broker group knows of the consumer group. */
+  public void describe(Consumer<ConsumerGroupDescription> found) {
+    for (String brokerGroup : client.allGroups()) {
+      client.call(
+          client.anyBroker(brokerGroup),
+          AdminGrpc.getDescribeConsumerGroupMethod(),
+          DescribeConsumerGroupRequest.newBuilder().setConsumerGroup(group.consumerGroup()).build(),
+          responses -> responses.forEach(found),
+          error -> {
+            throw new AssertionError(error.getMessage());
+          });
+    }
   }
 
   /** Reports all letters. The topic exists only from its first letter on. */

@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.keelmq.broker.simulation.cluster.Cluster;
 import io.keelmq.broker.simulation.oracle.ModelTopic;
 import io.keelmq.broker.simulation.oracle.Place;
+import io.keelmq.broker.simulation.oracle.Sent;
 import io.keelmq.broker.simulation.oracle.Subscription;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.v1.AddBrokerGroupRequest;
@@ -23,6 +24,7 @@ import io.keelmq.v1.PauseConsumerGroupRequest;
 import io.keelmq.v1.PurgeQueueRequest;
 import io.keelmq.v1.SyncLiteNamesRequest;
 import io.keelmq.v1.TopicType;
+import io.keelmq.v1.WithdrawMessageRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -252,6 +254,29 @@ public final class Operator {
     var request = ConvertConsumerGroupRequest.newBuilder().setOrigin(origin()).setForce(true);
     request.getConsumerGroupBuilder().setConsumerGroup(group.consumerGroup()).setKind(kind);
     change(AdminGrpc.getConvertConsumerGroupMethod(), request.build(), done);
+  }
+
+  /**
+   * Parks or skips a stored message.
+   *
+   * @param done called if the cluster has done that
+   */
+  public void withdraw(Subscription group, Sent message, boolean park, Runnable done) {
+    Place place = message.place().orElseThrow();
+    String home = client.trueLayout(group.topic()).groupOf(place.queue()).orElseThrow();
+    change(
+        () -> client.anyBroker(home),
+        AdminGrpc.getWithdrawMessageMethod(),
+        WithdrawMessageRequest.newBuilder()
+            .setOrigin(origin())
+            .setConsumerGroup(group.consumerGroup())
+            .setTopic(group.topic().name())
+            .setQueue(place.queue())
+            .setOffset(place.offset())
+            .setPark(park)
+            .build(),
+        done,
+        Code.PRECONDITION_FAILED);
   }
 
   private Origin origin() {

@@ -61,6 +61,11 @@ public final class Sent {
     return messageGroup;
   }
 
+  /** Empty until it is stored. */
+  public Optional<Place> place() {
+    return place;
+  }
+
   public String tag() {
     return number % 3 == 2 ? RARE_TAG : USUAL_TAG;
   }

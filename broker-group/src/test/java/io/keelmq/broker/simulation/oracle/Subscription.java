@@ -94,6 +94,10 @@ public final class Subscription {
     return progress(message).processed;
   }
 
+  public boolean wasDelivered(Sent message) {
+    return progress(message).delivered;
+  }
+
   public boolean wasOvertaken(Sent message) {
     return progress(message).overtaken;
   }

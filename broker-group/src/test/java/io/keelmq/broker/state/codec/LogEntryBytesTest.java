@@ -158,6 +158,7 @@ class LogEntryBytesTest {
               "g", 2, List.of(Commands.candidates(-7, OffsetSet.of(3, 5))), true),
           TestCommands.pauseConsumerGroup("g", true),
           TestCommands.bindNamespace("t", "ns", true),
+          Commands.of(TestCommands.park("g", "t", 1L << 40).setMessageGroupHash(-7)),
           TestCommands.trimQueues(List.of(TestCommands.trim(1, 2, 3, TestCommands.byPurge()))),
           TestCommands.settleLeases(
               "g",

@@ -26,6 +26,7 @@ import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.DeadLetters;
+import io.keelmq.broker.state.topics.WithdrawnOffsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -96,6 +97,7 @@ public final class LeaseRowChecks {
         || letter == LeaseKeys.IMPORTED_RETRY
         || letter == LeaseKeys.IMPORTED_COUNT
         || letter == LeaseKeys.MISSED
+        || letter == LeaseKeys.WITHDRAWN
         || letter == LeaseKeys.FIRST_GENERATION) {
       return;
     }
@@ -152,7 +154,8 @@ public final class LeaseRowChecks {
 
   private static void outstanding(MapTables tables, Subscription at, Of of) {
     OffsetSet asked = OffsetSet.range(0, (int) of.cursor.nextOffset() + 1);
-    OffsetSet expected = OffsetSet.of(of.cursor.nextOffset());
+    OffsetSet expected =
+        OffsetSet.of(of.cursor.nextOffset()).minus(WithdrawnOffsets.find(tables, at));
     for (LeaseBatch batch : of.batches) {
       expected = expected.plus(batch.offsets());
     }

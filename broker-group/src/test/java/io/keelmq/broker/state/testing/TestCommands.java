@@ -98,6 +98,7 @@ import io.keelmq.v1.log.Trim;
 import io.keelmq.v1.log.TrimQueues;
 import io.keelmq.v1.log.UpdateFilters;
 import io.keelmq.v1.log.Waits;
+import io.keelmq.v1.log.WithdrawMessage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -976,6 +977,16 @@ public final class TestCommands {
 
   public static LogCommand assignPops(String consumerGroup) {
     return Commands.of(AssignPops.newBuilder().setConsumerGroup(consumerGroup));
+  }
+
+  /** Parks a message of queue 0, without what a leader finds out about a lease group. */
+  public static WithdrawMessage.Builder park(String group, String topic, long offset) {
+    return WithdrawMessage.newBuilder()
+        .setConsumerGroup(group)
+        .setTopic(topic)
+        .setOffset(offset)
+        .setPark(true)
+        .setReason("bad address");
   }
 
   public static LogCommand bindNamespace(String topic, String namespace, boolean bound) {

@@ -86,6 +86,7 @@ class JsonFieldsTest {
     keelmq.broker.proxy.reset();
     record(lines, "group", "seek", "billing", "--topic", "orders", "--to", "earliest");
     record(lines, "receive", "--topic", "orders", "--group", "billing", "--wait", "60s");
+    record(lines, "group", "skip", "billing", "--topic", "orders", "--id", "m1");
     record(lines, "group", "reset", "billing", "--topic", "orders", "--to", "latest");
     record(lines, "message", "get", "orders", "0", "1");
     record(lines, "message", "query", "orders", "--id", "m1");

@@ -25,6 +25,9 @@ final class FlowExamination {
   /** The causes whose findings name clients, queues, offsets or reasons. */
   static final Set<Problem.Cause> WITH_DETAILS =
       Set.of(
+          Problem.Cause.CONSUMER_STUCK,
+          Problem.Cause.DELIVERIES_FAIL,
+          Problem.Cause.MESSAGE_GROUP_LOCKED,
           Problem.Cause.DEAD_LETTERS_GROW,
           Problem.Cause.CLIENT_ID_REPEATED,
           Problem.Cause.SUBSCRIPTIONS_DIFFER,
@@ -80,7 +83,7 @@ final class FlowExamination {
                                     ? problem.getTopic()
                                     : problem.getConsumerGroup(),
                                 text.found() + detail(observation, problem),
-                                text.action()))));
+                                text.action() + parking(observation, problem)))));
     return findings;
   }
 
@@ -237,6 +240,22 @@ final class FlowExamination {
             .collect(joining("; ", list + "; ", "; then redeliver them")));
   }
 
+  /** Offers to park the message that holds up the group, if a broker has named one. */
+  private static String parking(Observation observation, Problem problem) {
+    return detailed(observation, problem)
+        .filter(Problem::hasBlocker)
+        .findFirst()
+        .map(
+            each ->
+                "; if the message is at fault, `keelmq group park %s --topic %s --queue %d --offset %d` makes it a dead letter and frees the others"
+                    .formatted(
+                        each.getConsumerGroup(),
+                        each.getTopic(),
+                        each.getBlocker().getQueue(),
+                        each.getBlocker().getOffset()))
+        .orElse("");
+  }
+
   private static String queues(long count, Problem problem) {
     return count + (count == 1 ? " queue of " : " queues of ") + problem.getTopic();
   }
@@ -256,7 +275,13 @@ final class FlowExamination {
     return observation.detailed().stream()
         .filter(
             each ->
-                each.toBuilder().clearCount().clearDetail().clearReasons().build().equals(problem));
+                each.toBuilder()
+                    .clearCount()
+                    .clearDetail()
+                    .clearReasons()
+                    .clearBlocker()
+                    .build()
+                    .equals(problem));
   }
 
   private static String waits(Observation observation, Problem problem) {

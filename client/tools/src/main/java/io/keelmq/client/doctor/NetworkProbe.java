@@ -215,7 +215,11 @@ public final class NetworkProbe implements Examination.Probe {
     }
     try {
       return activity.get().getProblemsList().stream()
-          .filter(problem -> !problem.getDetail().isEmpty() || problem.getReasonsCount() > 0)
+          .filter(
+              problem ->
+                  !problem.getDetail().isEmpty()
+                      || problem.getReasonsCount() > 0
+                      || problem.hasBlocker())
           .toList();
     } catch (KeelException e) {
       // The findings have only their counts.

@@ -17,6 +17,7 @@ import io.keelmq.v1.DeadLetterReason;
 import io.keelmq.v1.DuplicateNode;
 import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.Problem;
+import io.keelmq.v1.QueueOffset;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ServerDescription;
 import io.keelmq.v1.StateDigest;
@@ -573,12 +574,18 @@ class ExaminationTest {
         firstFinding(
             List.of(
                 held.setTopic("other").setDetail("queue 0").build(),
-                held.setTopic("orders").setDetail("queue 3 at offset 17, client `c1`").build()));
+                held.setTopic("orders")
+                    .setDetail("queue 3 at offset 17, client `c1`")
+                    .setBlocker(QueueOffset.newBuilder().setQueue(7).setOffset(2))
+                    .build()));
 
     assertEquals(
         "has a message that holds the offset in 1 queue of orders (queue 3 at offset 17, client `c1`)",
         found.found());
     assertFalse(found.action().contains("c1"), found::action);
+    assertTrue(
+        found.action().contains("`keelmq group park billing --topic orders --queue 7 --offset 2`"),
+        found::action);
   }
 
   @Test

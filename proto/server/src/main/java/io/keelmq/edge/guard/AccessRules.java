@@ -259,6 +259,9 @@ public final class AccessRules {
     change(
         AdminGrpc.getSeekOffsetsMethod(),
         (request, needs) -> needs.move(request.getConsumerGroup(), request.getTopic()));
+    change(
+        AdminGrpc.getWithdrawMessageMethod(),
+        (request, needs) -> needs.move(request.getConsumerGroup(), request.getTopic()));
     call(
         AdminGrpc.getSyncLiteNamesMethod(),
         (request, needs) -> needs.both(request.getConsumerGroup(), request.getTopic(), SUB));

@@ -427,6 +427,23 @@ class BodiesTest {
     assertTrue(answer(rules, call).startsWith(status));
   }
 
+  /** A parked message can be read as a dead letter. */
+  @Test
+  void parkingNeedsRightsOnTheTopicAndTheGroup() throws Exception {
+    var park =
+        new Way("keelmq.v1.Admin/WithdrawMessage", "consumer_group: 'g' topic: 'payroll'", "");
+
+    assertTrue(
+        answer(rule("Group:g", "UPDATE") + rule("Topic:payroll", "UPDATE"), park).startsWith("OK"));
+    for (String rules :
+        List.of(
+            rule("Group:g", "UPDATE") + rule("Topic:payroll", "GET"),
+            rule("Group:g", "GET") + rule("Topic:payroll", "UPDATE"),
+            BUT_PAYROLL)) {
+      assertTrue(answer(rules, park).startsWith("PERMISSION_DENIED"), rules);
+    }
+  }
+
   @Test
   void theAuditLogIsForSuperUsers() throws Exception {
     assertEquals(

@@ -93,6 +93,7 @@ final class Offsets {
             (position, failure) -> {
               if (failure == null) {
                 session.offset.take(position);
+                session.withdrawn.taken();
                 Answer answer = answer(request, position);
                 if (answer.is(ResponseCode.SUCCESS)) {
                   long offset = position.committed().orElse(0);
@@ -421,7 +422,8 @@ final class Offsets {
 
   /**
    * Compares a client's periodic commit with the group's offset. This finds a reset although the
-   * client does not pull, and an offset that a late commit of the queue's last owner has lowered.
+   * client does not pull, a withdrawn message that the client holds, and an offset that a late
+   * commit of the queue's last owner has lowered.
    */
   private CompletableFuture<Void> compare(
       Request request, QueueSession session, Link link, long offset) {
@@ -441,6 +443,8 @@ final class Offsets {
               }
               if (session.offset.differsFrom(link.queue(), progress.getEpoch())) {
                 resets.notifyClient(request.connection(), request.scope(), at);
+              } else if (progress.getWithdrawn() && offset >= link.start()) {
+                resets.dropWithdrawn(request.connection(), request.scope(), session, offset);
               } else if (wasStored
                   && (!progress.hasCommittedOffset()
                       || progress.getCommittedOffset() < link.nearest(offset))

@@ -442,6 +442,9 @@ final class Pull {
               .withBody(pulled.body()));
       return;
     }
+    if (found.getProgress().getWithdrawn()) {
+      session.withdrawn.leftOut(query.offset());
+    }
     if (pulled.deniedSource().isPresent()) {
       permit.requireBodyFrom(pulled.deniedSource().get());
     }

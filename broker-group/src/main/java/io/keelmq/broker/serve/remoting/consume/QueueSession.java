@@ -9,6 +9,7 @@ final class QueueSession {
 
   final ConsumedQueue at;
   final ClientOffset offset = new ClientOffset();
+  final WithdrawnMessages withdrawn = new WithdrawnMessages();
 
   /** Completes when {@link Offsets#inOrder} has collected all earlier commits. Never fails. */
   CompletableFuture<?> waitingCommits = CompletableFuture.completedFuture(null);

@@ -28,7 +28,7 @@ record Resets(RemotingContext context, QueueLookup queues, ClientDirectory membe
   private static final long GATHER_MILLIS = 300;
 
   /** Clients pause for 10 s. One that pulls at its old offset after this has missed the request. */
-  private static final Duration OBEYS_WITHIN = Duration.ofSeconds(15);
+  static final Duration OBEYS_WITHIN = Duration.ofSeconds(15);
 
   /** The offset to which a group was reset in a queue, and the epochs that began with it. */
   record Reset(QueueSession session, Map<Integer, Long> epochs, long offset) {}
@@ -60,6 +60,18 @@ record Resets(RemotingContext context, QueueLookup queues, ClientDirectory membe
     if (isPush(connection, at) && sessions.resets.add(topic)) {
       Runnable gather = () -> gather(connection, scope, topic);
       var unused = connection.loop().schedule(gather, GATHER_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /**
+   * Makes a push consumer drop a parked or skipped message, whose offset it has just committed. No
+   * request drops one message, so the consumer takes that queue again at the next offset.
+   */
+  void dropWithdrawn(Connection connection, NameScope scope, QueueSession session, long offset) {
+    ConsumedQueue at = session.at;
+    if (isPush(connection, at) && session.withdrawn.notifies(offset, context.port().now())) {
+      var queue = new MessageQueue(scope.clientTopic(at.topic()), BrokerNames.FIRST, at.queue());
+      send(connection, scope, at, Map.of(queue, offset + 1));
     }
   }
 
@@ -95,19 +107,27 @@ record Resets(RemotingContext context, QueueLookup queues, ClientDirectory membe
       }
     }
     if (!offsets.isEmpty()) {
-      connection.sendOneway(
-          RequestCode.OFFSETS_RESET,
-          Map.of(
-              "topic",
-              clientTopic,
-              "group",
-              scope.clientGroup(topic.group()),
-              "timestamp",
-              Long.toString(context.wall().millis()),
-              "isForce",
-              "true"),
-          new RemotingJson().put("offsetTable", offsets).bytes());
+      send(connection, scope, topic, offsets);
     }
+  }
+
+  private void send(
+      Connection connection,
+      NameScope scope,
+      ConsumedQueue topic,
+      Map<MessageQueue, Long> offsets) {
+    connection.sendOneway(
+        RequestCode.OFFSETS_RESET,
+        Map.of(
+            "topic",
+            scope.clientTopic(topic.topic()),
+            "group",
+            scope.clientGroup(topic.group()),
+            "timestamp",
+            Long.toString(context.wall().millis()),
+            "isForce",
+            "true"),
+        new RemotingJson().put("offsetTable", offsets).bytes());
   }
 
   boolean isPush(Connection connection, ConsumedQueue at) {

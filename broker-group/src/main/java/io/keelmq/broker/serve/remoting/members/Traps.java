@@ -1,9 +1,11 @@
 package io.keelmq.broker.serve.remoting.members;
 
 import io.keelmq.broker.serve.read.TagFilter;
+import io.keelmq.route.QueueChain;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.v1.Problem;
 import io.keelmq.v1.Problem.Cause;
+import io.keelmq.v1.QueueOffset;
 import io.keelmq.v1.ReportedSubscription;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +41,7 @@ final class Traps {
   /**
    * @param count what it adds to the problem's count
    */
-  private record Sighting(Case of, long count, String detail) {}
+  private record Sighting(Case of, long count, String detail, Optional<QueueOffset> blocker) {}
 
   private final Function<String, Optional<TopicLayout>> layouts;
   private final long ageNanos;
@@ -102,7 +104,9 @@ final class Traps {
 
   private static Problem problem(List<Sighting> sightings) {
     Case first = sightings.get(0).of();
-    return Problem.newBuilder()
+    Problem.Builder problem = Problem.newBuilder();
+    sightings.get(0).blocker().ifPresent(problem::setBlocker);
+    return problem
         .setCause(first.cause())
         .setConsumerGroup(first.group())
         .setTopic(first.topic())
@@ -253,7 +257,7 @@ final class Traps {
           for (ReportedSubscription its : presence.subscriptions()) {
             if (its.getTopic().equals(topic)) {
               accounted.addAll(its.getPulledQueuesList());
-              checkOffsets(presence, its, accounted);
+              checkOffsets(layout, presence, its, accounted);
             }
           }
         }
@@ -276,17 +280,20 @@ final class Traps {
      * A client stops pulling a queue whose offset is held, which is no second mistake. A pull
      * consumer commits when its application wants to.
      */
-    private void checkOffsets(Presence presence, ReportedSubscription its, Set<Integer> accounted) {
+    private void checkOffsets(
+        TopicLayout layout, Presence presence, ReportedSubscription its, Set<Integer> accounted) {
       if (!presence.consumer().getConsumeType().equals(Session.PUSH)) {
         return;
       }
       for (ReportedSubscription.HeldOffset held : its.getHeldOffsetsList()) {
         accounted.add(held.getQueue());
-        saw(
-            new Case(Cause.OFFSET_HELD, group, its.getTopic(), "" + held.getQueue()),
-            1,
-            "queue %d at offset %d, client %s"
-                .formatted(held.getQueue(), held.getOffset(), shown(presence.clientId())));
+        sightings.add(
+            new Sighting(
+                new Case(Cause.OFFSET_HELD, group, its.getTopic(), "" + held.getQueue()),
+                1,
+                "queue %d at offset %d, client %s"
+                    .formatted(held.getQueue(), held.getOffset(), shown(presence.clientId())),
+                place(layout, held)));
       }
     }
 
@@ -298,8 +305,22 @@ final class Traps {
     }
 
     private void saw(Case of, long count, String detail) {
-      sightings.add(new Sighting(of, count, detail));
+      sightings.add(new Sighting(of, count, detail, Optional.empty()));
     }
+  }
+
+  /** The queue and offset under which a message is stored. A client names its chain. */
+  private static Optional<QueueOffset> place(
+      TopicLayout layout, ReportedSubscription.HeldOffset held) {
+    if (held.getQueue() < 0 || held.getQueue() >= layout.chains().size()) {
+      return Optional.empty();
+    }
+    QueueChain.Link link = layout.chains().get(held.getQueue()).at(held.getOffset());
+    return Optional.of(
+        QueueOffset.newBuilder()
+            .setQueue(link.queue())
+            .setOffset(link.nearest(held.getOffset()))
+            .build());
   }
 
   private static boolean isBroadcast(List<Presence> client) {

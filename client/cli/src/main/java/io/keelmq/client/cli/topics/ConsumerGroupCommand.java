@@ -49,6 +49,8 @@ import picocli.CommandLine.Parameters;
       ConsumerGroupCommand.Describe.class,
       ConsumerGroupCommand.Lag.class,
       ConsumerGroupCommand.Reset.class,
+      ConsumerGroupWithdrawal.Park.class,
+      ConsumerGroupWithdrawal.Skip.class,
       ConsumerGroupFlow.Trend.class,
       ConsumerGroupFlow.Pause.class,
       ConsumerGroupFlow.Resume.class,

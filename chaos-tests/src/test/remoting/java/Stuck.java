@@ -1,0 +1,55 @@
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.rocketmq.client.consumer.DefaultMQPushConsumer;
+import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
+import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
+import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
+import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
+import org.apache.rocketmq.client.exception.MQClientException;
+import org.apache.rocketmq.common.message.MessageExt;
+
+/**
+ * Two consumers that never finish the message "poison": an orderly one fails it, and a concurrent
+ * one hangs. Arguments: NAME_SERVERS TOPIC PREFIX. It prints the group and the body of each
+ * message.
+ */
+final class Stuck {
+  private Stuck() {}
+
+  public static void main(String[] args) throws MQClientException {
+    DefaultMQPushConsumer orderly = consumer(args, "orderly");
+    orderly.registerMessageListener(
+        (MessageListenerOrderly)
+            (messages, context) ->
+                finishes(orderly, messages.get(0))
+                    ? ConsumeOrderlyStatus.SUCCESS
+                    : ConsumeOrderlyStatus.SUSPEND_CURRENT_QUEUE_A_MOMENT);
+    orderly.start();
+
+    DefaultMQPushConsumer concurrent = consumer(args, "concurrent");
+    concurrent.registerMessageListener(
+        (MessageListenerConcurrently)
+            (messages, context) -> {
+              boolean hangs = !finishes(concurrent, messages.get(0));
+              while (hangs) {
+                LockSupport.park();
+              }
+              return ConsumeConcurrentlyStatus.CONSUME_SUCCESS;
+            });
+    concurrent.start();
+  }
+
+  private static DefaultMQPushConsumer consumer(String[] args, String kind)
+      throws MQClientException {
+    var consumer = new DefaultMQPushConsumer(args[2] + "-" + kind);
+    consumer.setNamesrvAddr(args[0]);
+    consumer.subscribe(args[1], "*");
+    return consumer;
+  }
+
+  private static boolean finishes(DefaultMQPushConsumer consumer, MessageExt message) {
+    String body = new String(message.getBody(), StandardCharsets.UTF_8);
+    System.out.println(consumer.getConsumerGroup() + " " + body);
+    return !body.equals("poison");
+  }
+}

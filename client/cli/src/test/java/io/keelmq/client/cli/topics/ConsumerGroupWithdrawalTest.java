@@ -1,0 +1,69 @@
+package io.keelmq.client.cli.topics;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.keelmq.client.cli.CommandLineRun;
+import io.keelmq.v1.Message;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The FIFO group "billing" has three messages of one message group: a, b and c. */
+class ConsumerGroupWithdrawalTest {
+  @RegisterExtension final CommandLineRun keelmq = new CommandLineRun();
+
+  @BeforeEach
+  void send() {
+    keelmq.broker.createTopic("orders");
+    succeeds("group create billing --fifo");
+    succeeds("group reset billing --topic orders --to earliest --yes");
+    for (String id : List.of("a", "b", "c")) {
+      var message = Message.newBuilder().setMessageId(id).setMessageGroup("A-17");
+      keelmq.broker.store("orders", message.setBody(ByteString.copyFromUtf8("body-" + id)).build());
+    }
+  }
+
+  @Test
+  void aParkedMessageIsALetterWithItsReasonAndASkippedOneIsCounted() {
+    succeeds("group park billing --topic orders --id a --reason no-address");
+    assertEquals(List.of("parked offset 0 of queue 0 of orders for billing"), keelmq.outLines());
+    succeeds("group skip billing --topic orders --queue 0 --offset 1");
+
+    assertPrints("dlq list billing -o json", "\"reason\":\"parked\",\"last_error\":\"no-address\"");
+    assertPrints("group lag billing -o json", "\"skip\":1");
+    assertPrints("group lag billing -o json", "\"lag\":1,");
+    assertPrints("message explain a", "an operator has parked it");
+    assertPrints("message explain b", "An operator has skipped it");
+    assertPrints("receive --topic orders --group billing --max 1", "body-c");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--queue 0, 2, give --queue and --offset",
+    "--id a --queue 0 --offset 0, 2, give --queue and --offset",
+    "--id z, 3, no retained message",
+    "--queue 0 --offset 9, 5, no message at offset 9",
+    "--queue 0 --offset 0, 5, has finished it already"
+  })
+  void saysWhyItCannot(String options, int exitCode, String why) {
+    succeeds("group skip billing --topic orders --id a");
+
+    assertEquals(exitCode, keelmq.run(("group park billing --topic orders " + options).split(" ")));
+
+    assertTrue(keelmq.errLines().toString().contains(why), () -> keelmq.errLines().toString());
+  }
+
+  private void succeeds(String command) {
+    assertEquals(0, keelmq.run(command.split(" ")), () -> keelmq.errLines().toString());
+  }
+
+  private void assertPrints(String command, String text) {
+    succeeds(command);
+    assertTrue(keelmq.out().contains(text), keelmq::out);
+  }
+}
