@@ -853,6 +853,11 @@ async function parking() {
   await approve("Skip");
   await sees("An operator has skipped it");
   await picture("skipped");
+  await go("group?group=filtered");
+  await press("Settings");
+  await tick("Prefer consumers with a filter (canaries)");
+  await approve("Save");
+  await page.locator("main header .badge", { hasText: "canaries" }).waitFor();
 }
 
 try {

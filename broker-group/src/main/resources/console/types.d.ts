@@ -39,6 +39,7 @@ interface GroupSettings {
   retryDelaysMillis: number[];
   lite?: LiteBinding;
   paused: boolean;
+  canary: boolean;
 }
 interface Backlog {
   consumerGroup: string;

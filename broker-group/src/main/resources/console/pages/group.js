@@ -58,6 +58,7 @@ export function group(params) {
       heading(
         group,
         only(settings.paused, badge("warn", "paused")),
+        only(settings.canary, badge("quiet", "canaries")),
         only(
           may.update,
           action(settings.paused ? "Resume" : "Pause", () => pause(settings)),
@@ -174,6 +175,9 @@ const retryFields = (attempts, delays) => [
   ),
 ];
 
+/** @param {boolean} canary */
+const canaryField = (canary) => checkBox("Prefer consumers with a filter (canaries)", "canary", canary);
+
 export function createGroup() {
   dialog(
     "Create a consumer group",
@@ -182,6 +186,7 @@ export function createGroup() {
       choice("Order", "order", ["any", "FIFO"]),
       choice("Begin at", "from", ["earliest", "latest"]),
       retryFields(17, []),
+      canaryField(false),
     ],
     "Create",
     async (fields) => {
@@ -197,8 +202,8 @@ export function createGroup() {
 }
 
 /** @param {GroupSettings} now */
-function alter({ consumerGroup: group, maxAttempts, retryDelaysMillis, lite }) {
-  const content = [retryFields(maxAttempts, retryDelaysMillis), only(lite, bindingFields(lite))];
+function alter({ consumerGroup: group, maxAttempts, retryDelaysMillis, lite, canary }) {
+  const content = [retryFields(maxAttempts, retryDelaysMillis), canaryField(canary), only(lite, bindingFields(lite))];
   dialog(`Settings of ${group}`, content, "Save", async (fields) => {
     await call("alter-group", { group, parent: lite?.topic, ...fields });
     return "Saved";

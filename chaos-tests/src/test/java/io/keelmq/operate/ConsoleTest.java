@@ -114,7 +114,7 @@ class ConsoleTest {
     @RegisterExtension final KeelExtension keel = new KeelExtension().with("problem.age", "1s");
 
     @Test
-    void anOperatorParksWhatBlocksAGroup() throws Exception {
+    void anOperatorParksWhatBlocksAGroupAndAllowsCanaries() throws Exception {
       Troubles.plant(keel.client());
       browse(keel.console().toString(), "parking");
     }

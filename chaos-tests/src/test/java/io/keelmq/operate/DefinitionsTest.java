@@ -66,7 +66,7 @@ class DefinitionsTest {
     assertHas(
         export.replace('"', '\''),
         "{'topic':'orders','type':'fifo','queues':8,'retention':'7 days','retention_bytes':'unlimited','queue_choice':'client','deduplicate':'default'}",
-        "{'group':'billing','kind':'lease','fifo':true,'from':'earliest','max_attempts':5,'retry_delays':['5 s','60 s'],'filter_keep':'10 min'}",
+        "{'group':'billing','kind':'lease','fifo':true,'from':'earliest','max_attempts':5,'retry_delays':['5 s','60 s'],'filter_keep':'10 min','canary':false}",
         "{'quota':'Topic:orders','send_bytes':'10 MiB'}",
         "{'user':'shop','type':'normal','status':'enabled'}",
         "{'rule':'Topic:orders','user':'shop','actions':['Pub'],'from':['10.0.0.0/8'],'decision':'allow'}");
@@ -79,7 +79,7 @@ class DefinitionsTest {
     apply(
             """
         {'topic':'logs','queues':2,'retention':'90001ms','retention_bytes':1234567}
-        {'group':'index','max_attempts':3,'filter_keep':'0s'}
+        {'group':'index','max_attempts':3,'filter_keep':'0s','canary':true}
         {'quota':'user:logger','connections':2,'send_messages':9}
         {'user':'logger'}
         {'rule':'topic:logs','user':'logger','actions':['pub']}

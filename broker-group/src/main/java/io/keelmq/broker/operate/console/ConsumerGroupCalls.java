@@ -36,6 +36,7 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
             .setConsumerGroup(given.text("group").strip())
             .setKind(ConsumerGroupKind.LEASE)
             .setFifo(given.flag("fifo"))
+            .setCanary(given.flag("canary"))
             .setFromLatest(given.flag("fromLatest"))
             .addAllRetryDelaysMillis(delays(given));
     attempts(given).ifPresent(group::setMaxAttempts);
@@ -46,7 +47,10 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
   }
 
   void alter(Arguments given) {
-    var change = AlterConsumerGroupRequest.newBuilder().setConsumerGroup(given.text("group"));
+    var change =
+        AlterConsumerGroupRequest.newBuilder()
+            .setConsumerGroup(given.text("group"))
+            .setCanary(given.flag("canary"));
     attempts(given).ifPresent(change::setMaxAttempts);
     binding(given).ifPresent(change::setLite);
     change.getRetryDelaysBuilder().addAllMillis(delays(given));

@@ -88,8 +88,11 @@ public final class AdminChanges {
                 .orElseGet(() -> new Answer.Refused<>(ReplyMapper.unexpected(reply))));
   }
 
-  /** Returns what is wrong with a group's filter retention time, if anything is. */
-  static Optional<RpcError> checkFilterKeep(ConsumerGroup group) {
+  /** Returns what is wrong with a group's settings for filters, if anything is. */
+  static Optional<RpcError> checkFilterSettings(ConsumerGroup group) {
+    if (group.getCanary() && group.getKind() != ConsumerGroupKind.LEASE && !group.hasLite()) {
+      return RpcError.badArgument("canary is a setting of groups of kind LEASE");
+    }
     if (!group.hasFilterKeepMillis()) {
       return Optional.empty();
     }
@@ -138,6 +141,11 @@ public final class AdminChanges {
             .addAllRetryDelaysMillis(request.getRetryDelays().getMillisList());
     if (request.hasMaxAttempts()) {
       alter.setMaxAttempts(request.getMaxAttempts());
+    }
+    // Tools that send all settings must work below the feature level too.
+    if (request.getCanary()
+        || (request.hasCanary() && context.replica().state().allows(Feature.CANARY_GROUPS))) {
+      alter.setCanary(request.getCanary());
     }
     if (request.hasLite()) {
       alter.setLite(LiteBinding.of(request.getLite()).toProto());

@@ -342,7 +342,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         caller,
         RequestChecks.consumerGroup(group.getConsumerGroup())
             .or(() -> RequestChecks.kind(group.getKind()))
-            .or(() -> AdminChanges.checkFilterKeep(group))
+            .or(() -> AdminChanges.checkFilterSettings(group))
             .or(
                 () ->
                     group.hasLite()

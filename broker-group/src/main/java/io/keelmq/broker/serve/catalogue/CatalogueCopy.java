@@ -125,9 +125,17 @@ record CatalogueCopy(String group, StateView state) {
             .setSetsRetryDelays(true)
             .addAllRetryDelaysMillis(settings.retryDelaysMillis());
     settings.lite().map(LiteBinding::toProto).ifPresent(alter::setLite);
-    return List.of(
-        present.filter(now -> now.with(alter.build()).equals(settings)).isPresent()
-            ? Commands.of(alter)
-            : Commands.of(settings.toProto(name)));
+    boolean hasCanaries = present.filter(ConsumerGroupSettings::canary).isPresent();
+    if (hasCanaries != settings.canary()) {
+      alter.setCanary(settings.canary());
+    }
+    if (present.filter(now -> now.with(alter.build()).equals(settings)).isPresent()) {
+      return List.of(Commands.of(alter));
+    }
+    LogCommand create = Commands.of(settings.toProto(name));
+    // A group with canaries does not take the kind offset.
+    return hasCanaries && !settings.canary()
+        ? List.of(Commands.of(alter), create)
+        : List.of(create);
   }
 }

@@ -375,6 +375,8 @@ final class DeliveryPlanner {
       refresh();
       clients.find(queues.own());
     }
+    Optional<StateRecords.ConsumerGroup> current = planning.state().consumerGroup(consumerGroup);
+    filters.allowCanaries(current.isPresent() && current.get().settings().canary());
     boolean more = runTasks();
     if (settles.isOver()) {
       end(RpcError.noLeader("this replica is not the leader any more"));
@@ -396,14 +398,15 @@ final class DeliveryPlanner {
     }
     if (dueNanos - context.now() <= 0) {
       clients.tick();
-      filters.tick();
+      filters.tick(clientId -> clients.held(clientId, Long.MAX_VALUE) > 0);
       queues.planFiltered(streams.any()).forEach(grants::add);
     }
     if (unsent.isFull()) {
       streams.endStuck();
     }
     int plans = 0;
-    boolean delivers = streams.anybodyWaits() && !isPaused();
+    boolean delivers =
+        streams.anybodyWaits() && current.filter(StateRecords.ConsumerGroup::paused).isEmpty();
     while (delivers && plans < PLANS_PER_PASS && planOne()) {
       plans++;
     }
@@ -441,14 +444,6 @@ final class DeliveryPlanner {
 
   private static long earlier(long oneNanos, long otherNanos) {
     return oneNanos - otherNanos < 0 ? oneNanos : otherNanos;
-  }
-
-  private boolean isPaused() {
-    return planning
-        .state()
-        .consumerGroup(consumerGroup)
-        .filter(StateRecords.ConsumerGroup::paused)
-        .isPresent();
   }
 
   private boolean isGroupTheSame() {

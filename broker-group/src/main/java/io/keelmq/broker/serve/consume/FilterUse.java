@@ -26,14 +26,17 @@ final class FilterUse {
   /** The filter's number in the replicated state; 0 if it is not registered. */
   int number;
 
-  /** Whether its consumers wait until the filter is registered in the replicated state. */
-  boolean registering;
+  /** Whether its consumers wait, until the filter is registered or canaries had time to connect. */
+  boolean mustWait;
 
   /** Number of open streams and polls. */
   int open;
 
   /** When the last one ended. Valid only while none is open. */
   long endedNanos;
+
+  /** The client of the last poll that ended; empty after a stream. */
+  String lastPoller = "";
 
   FilterUse(MessageFilter filter) {
     this.filter = filter;
@@ -45,6 +48,6 @@ final class FilterUse {
 
   /** Whether messages can be planned for one of its consumers. */
   boolean hasWaiting() {
-    return !registering && !waiting.isEmpty();
+    return !mustWait && !waiting.isEmpty();
   }
 }

@@ -232,8 +232,8 @@ final class PlannedQueue {
     planWaiting(
         in, use, draft, bounds, sets.stream().filter(wanted -> mayTake(in, use, wanted)).toList());
     if (draft.hasCapacity() && missingEntry.isEmpty()) {
-      boolean inspects = in.fifo() || !consumer.filter().takesAll();
-      planFromCursor(in, consumer.filter(), inspects, draft, cursor, bounds);
+      MessageFilter filter = in.filters().servedTo(consumer.filter());
+      planFromCursor(in, filter, in.fifo() || !filter.takesAll(), draft, cursor, bounds);
     }
     if (missingEntry.isEmpty()) {
       hasMore |= ready.mayHaveMore();
@@ -420,7 +420,7 @@ final class PlannedQueue {
       return false;
     }
     return use.filter().takesAll()
-        ? !wanted.isJudgedBy(use.number) || wanted.has(use.number)
+        ? !in.filters().isForCanary(wanted)
         // Without a number, the rows could not record that the filter does not match them.
         : use.number != 0
             && (wanted.has(use.number)
@@ -440,8 +440,9 @@ final class PlannedQueue {
       ReadyBatches batches,
       ReadyBatches.Lookup lookup,
       Optional<WantedBy> wanted) {
-    MessageFilter filter = use.filter();
-    boolean known = wanted.filter(by -> by.has(use.number)).isPresent();
+    MessageFilter filter = in.filters().servedTo(use.filter());
+    // A canary may have come since the messages were left to the consumers without a filter.
+    boolean known = !use.filter().takesAll() && wanted.filter(by -> by.has(use.number)).isPresent();
     boolean unclaimed = wanted.filter(WantedBy::isUnclaimed).isPresent();
     boolean stale = false;
     while (draft.hasCapacity()

@@ -27,6 +27,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,6 +76,7 @@ final class PlannerFilters {
 
   private LiveFilters live = LiveFilters.NONE;
   private boolean enabled;
+  private boolean allowsCanaries;
 
   /** For a group that never had a filter: until when the planner waits for its first consumers. */
   private Optional<Long> settledNanos = Optional.empty();
@@ -162,11 +164,16 @@ final class PlannerFilters {
     use.open++;
     enable();
     number(use);
+    // A check can miss every poll of a busy client.
+    missedNanos.remove(use.number);
+    leftNanos.remove(use.number);
     update();
     return use;
   }
 
-  void leave(FilterUse use) {
+  void leave(Attachment stream) {
+    FilterUse use = stream.use();
+    use.lastPoller = stream.isPoll() ? stream.clientId() : "";
     use.open--;
     use.endedNanos = context.now();
     if (use.open == 0 && use.filter().text().isEmpty()) {
@@ -179,6 +186,15 @@ final class PlannerFilters {
   private void checkSoon() {
     long soonNanos = context.now() + POLL_NANOS;
     checkNanos = checkNanos - soonNanos < 0 ? checkNanos : soonNanos;
+  }
+
+  /** Follows the group's setting. */
+  void allowCanaries(boolean allows) {
+    if (allowsCanaries != allows) {
+      allowsCanaries = allows;
+      read();
+      activateAll();
+    }
   }
 
   /** Moves a filter to the end of the order after it was served. */
@@ -213,7 +229,8 @@ final class PlannerFilters {
   }
 
   private void read() {
-    live = LiveFilters.read(context.replica().state(), key.groupId(), key.topicId());
+    live =
+        LiveFilters.read(context.replica().state(), key.groupId(), key.topicId(), allowsCanaries);
     uses.forEach(this::number);
   }
 
@@ -229,18 +246,30 @@ final class PlannerFilters {
             .mapToInt(GroupFilter::number)
             .findFirst()
             .orElse(0);
-    use.registering = use.number == 0;
+    boolean awaitsCanary = allowsCanaries && areSettling() && !live.hasCanary();
+    use.mustWait = use.number == 0 || (awaitsCanary && use.filter().takesAll());
   }
 
   long nextDueNanos() {
     return checkNanos;
   }
 
-  /** Checks for filters without clients, if that is due. */
-  void tick() {
+  /**
+   * Checks for filters without clients, if that is due.
+   *
+   * @param holdsMessages by client id
+   */
+  void tick(Predicate<String> holdsMessages) {
     long now = context.now();
     if (checkNanos - now > 0) {
       return;
+    }
+    for (FilterUse use : uses) {
+      // A canary that is slow does not poll until it has worked off what it has.
+      if (allowsCanaries && use.open == 0 && holdsMessages.test(use.lastPoller)) {
+        use.endedNanos = now;
+        missedNanos.remove(use.number);
+      }
     }
     uses.removeIf(
         use -> {
@@ -252,6 +281,7 @@ final class PlannerFilters {
         });
     if (settledNanos.isPresent() && settledNanos.get() - now <= 0) {
       settledNanos = Optional.empty();
+      uses.forEach(this::number);
       activateAll();
     }
     var known = new HashSet<Integer>();
@@ -359,7 +389,7 @@ final class PlannerFilters {
       left.forEach(number -> leftNanos.put(number, context.now()));
     }
     read();
-    if (!expired.isEmpty()) {
+    if (!expired.isEmpty() || (allowsCanaries && !left.isEmpty())) {
       activateAll();
     }
     update();

@@ -229,7 +229,9 @@ final class PlannerQueues implements PlanSource {
       return Optional.empty();
     }
     for (FilterUse use : filters.uses()) {
-      if (use.hasWaiting() && use.filter().takesAll() && use.active.isEmpty()) {
+      if (use.hasWaiting()
+          && filters.live().servedTo(use.filter()).takesAll()
+          && use.active.isEmpty()) {
         Attachment stream = use.waiting.iterator().next();
         boolean fits =
             stream.canTake()

@@ -118,7 +118,7 @@ final class PlannerStreams {
   /** Returns a filter that matches the record and has waiting consumers. */
   Optional<FilterUse> waitingFor(RecordHead record) {
     for (FilterUse use : filters.uses()) {
-      if (use.hasWaiting() && record.isTakenBy(use.filter())) {
+      if (use.hasWaiting() && record.isTakenBy(filters.live().servedTo(use.filter()))) {
         return Optional.of(use);
       }
     }
@@ -182,7 +182,7 @@ final class PlannerStreams {
     stream.gone = true;
     if (open.remove(stream)) {
       grantedPolls.remove(stream);
-      filters.leave(stream.use());
+      filters.leave(stream);
       members.left(stream, context.now());
     }
     skip(stream);

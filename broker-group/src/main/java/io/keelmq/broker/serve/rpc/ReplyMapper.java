@@ -224,6 +224,7 @@ public final class ReplyMapper {
           .setFifo(settings.fifo())
           .setMaxAttempts(settings.maxAttempts())
           .setFromLatest(settings.fromLatest())
+          .setCanary(settings.canary())
           .addAllRetryDelaysMillis(settings.retryDelaysMillis())
           .setFilterKeepMillis(settings.filterKeepMillis());
     }
@@ -248,7 +249,9 @@ public final class ReplyMapper {
             group.hasFilterKeepMillis()
                 ? group.getFilterKeepMillis()
                 : ConsumerGroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
-            group.getRetryDelaysMillisList())
+            group.getRetryDelaysMillisList(),
+            Optional.empty(),
+            group.getCanary())
         : ConsumerGroupSettings.of(ConsumptionKind.OFFSET);
   }
 

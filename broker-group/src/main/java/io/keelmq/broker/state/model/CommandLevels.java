@@ -80,13 +80,13 @@ public final class CommandLevels {
           levelIf(command.getDeleteTopic().hasCatalogueVersion(), Feature.SPREAD_TOPICS);
       case PUT_CONSUMER_GROUP -> create(command.getPutConsumerGroup());
       case ALTER_CONSUMER_GROUP ->
-          command.getAlterConsumerGroup().hasLite()
-              ? Feature.LITE_TOPICS.level()
-              : Feature.GROUP_FILTERS.level();
+          highest(
+              Feature.GROUP_FILTERS.level(),
+              levelIf(command.getAlterConsumerGroup().hasLite(), Feature.LITE_TOPICS),
+              levelIf(command.getAlterConsumerGroup().hasCanary(), Feature.CANARY_GROUPS));
       case CONVERT_CONSUMER_GROUP ->
-          command.getConvertConsumerGroup().getTo().hasLite()
-              ? Feature.LITE_TOPICS.level()
-              : Feature.CONVERTED_GROUPS.level();
+          Math.max(
+              Feature.CONVERTED_GROUPS.level(), create(command.getConvertConsumerGroup().getTo()));
       case PAUSE_CONSUMER_GROUP ->
           command.getPauseConsumerGroup().getOfUpdate()
               ? Feature.PAUSES_OF_UPDATES.level()
@@ -194,7 +194,8 @@ public final class CommandLevels {
     return highest(
         Names.levelOfConsumerGroup(create.getConsumerGroup()),
         levelIf(!ConsumerGroupSettings.of(create).isOfFirstLevel(), Feature.GROUP_FILTERS),
-        levelIf(create.hasLite(), Feature.LITE_TOPICS));
+        levelIf(create.hasLite(), Feature.LITE_TOPICS),
+        levelIf(create.getCanary(), Feature.CANARY_GROUPS));
   }
 
   private static int grant(GrantLeases command) {

@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param retryDelaysMillis the pause after each failed attempt; the last one repeats. Clients apply
  *     it. Empty: their default
  * @param lite present if the group is bound to a lite topic
+ * @param canary consumers without a filter get only what no connected consumer's filter matches
  */
 public record ConsumerGroupSettings(
     ConsumptionKind kind,
@@ -25,7 +26,8 @@ public record ConsumerGroupSettings(
     boolean fromLatest,
     long filterKeepMillis,
     List<Long> retryDelaysMillis,
-    Optional<LiteBinding> lite) {
+    Optional<LiteBinding> lite,
+    boolean canary) {
 
   /** The first delivery and 16 retries, as in RocketMQ. */
   public static final int DEFAULT_MAX_ATTEMPTS = 17;
@@ -45,7 +47,14 @@ public record ConsumerGroupSettings(
       long filterKeepMillis,
       List<Long> retryDelaysMillis) {
     this(
-        kind, fifo, maxAttempts, fromLatest, filterKeepMillis, retryDelaysMillis, Optional.empty());
+        kind,
+        fifo,
+        maxAttempts,
+        fromLatest,
+        filterKeepMillis,
+        retryDelaysMillis,
+        Optional.empty(),
+        false);
   }
 
   public ConsumerGroupSettings(
@@ -71,7 +80,8 @@ public record ConsumerGroupSettings(
         put.getFromLatest(),
         put.hasFilterKeepMillis() ? put.getFilterKeepMillis() : DEFAULT_FILTER_KEEP_MILLIS,
         put.getRetryDelaysMillisList(),
-        put.hasLite() ? Optional.of(LiteBinding.of(put.getLite())) : Optional.empty());
+        put.hasLite() ? Optional.of(LiteBinding.of(put.getLite())) : Optional.empty(),
+        put.getCanary());
   }
 
   /**
@@ -85,6 +95,7 @@ public record ConsumerGroupSettings(
             .setFifo(fifo)
             .setMaxAttempts(maxAttempts == DEFAULT_MAX_ATTEMPTS ? 0 : maxAttempts)
             .setFromLatest(fromLatest)
+            .setCanary(canary)
             .addAllRetryDelaysMillis(retryDelaysMillis);
     if (filterKeepMillis != DEFAULT_FILTER_KEEP_MILLIS) {
       put.setFilterKeepMillis(filterKeepMillis);
@@ -101,7 +112,8 @@ public record ConsumerGroupSettings(
         fromLatest,
         change.getKeepsFilterTime() ? filterKeepMillis : change.getFilterKeepMillis(),
         change.getSetsRetryDelays() ? change.getRetryDelaysMillisList() : retryDelaysMillis,
-        change.hasLite() ? Optional.of(LiteBinding.of(change.getLite())) : lite);
+        change.hasLite() ? Optional.of(LiteBinding.of(change.getLite())) : lite,
+        change.hasCanary() ? change.getCanary() : canary);
   }
 
   /** These settings for a FIFO group of kind lease with a binding. */
@@ -113,7 +125,8 @@ public record ConsumerGroupSettings(
         fromLatest,
         filterKeepMillis,
         retryDelaysMillis,
-        Optional.of(binding));
+        Optional.of(binding),
+        canary);
   }
 
   /** Whether each client gets only the names of this topic to which it has subscribed. */
@@ -137,6 +150,7 @@ public record ConsumerGroupSettings(
             + maxAttempts
             + " attempts, from "
             + (fromLatest ? "latest" : "earliest")
+            + (canary ? ", with canaries" : "")
             + lite.map(binding -> ", bound to lite topic " + binding.topic()).orElse("")
             + (retryDelaysMillis.isEmpty() ? "" : ", retried after " + retryDelaysMillis + " ms")
             + (filterKeepMillis == DEFAULT_FILTER_KEEP_MILLIS

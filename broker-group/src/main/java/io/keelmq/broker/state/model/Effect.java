@@ -110,7 +110,7 @@ public sealed interface Effect {
   /** A lease has ended without its consumer, because an operator has withdrawn a message. */
   record LeaseRevoked(Subscription at, int generation, LeaseId lease) implements Effect {}
 
-  /** A consumer group that was paused gets messages again. */
+  /** A setting that has kept messages from the consumers of a group, such as a pause, has ended. */
   record GroupResumed(long groupId) implements Effect {}
 
   /** Topics were created, altered or deleted; the routes must be updated. */

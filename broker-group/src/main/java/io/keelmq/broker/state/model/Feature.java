@@ -182,7 +182,9 @@ public enum Feature {
   /** A message replaces or cancels the timer of a key, and a half message can have a delay. */
   TIMER_OPTIONS(7),
   /** An operator parks or skips one message for one consumer group. */
-  WITHDRAWN_MESSAGES(7);
+  WITHDRAWN_MESSAGES(7),
+  /** A lease group can prefer its consumers with a filter to those without one. */
+  CANARY_GROUPS(7);
 
   private final int level;
 

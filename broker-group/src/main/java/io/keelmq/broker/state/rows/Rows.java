@@ -468,6 +468,9 @@ public final class Rows {
   /** Added likewise if the group is set to POP. Feature level 6. */
   private static final int ASSIGNS_POPS = 0x20;
 
+  /** Added likewise if the group may have canaries. Feature level 7. */
+  private static final int CANARY = 0x04;
+
   public static byte[] group(GroupRow group) {
     var settings = group.settings();
     var out =
@@ -478,6 +481,7 @@ public final class Rows {
                     | (group.paused() ? PAUSED : 0)
                     | (group.pause() == Pause.BY_UPDATE ? BY_UPDATE : 0)
                     | (group.assignsPops() ? ASSIGNS_POPS : 0)
+                    | (settings.canary() ? CANARY : 0)
                     | (settings.lite().isPresent() ? IS_BOUND : 0));
     settings.lite().ifPresent(binding -> binding(out, binding));
     if (settings.kind() == ConsumptionKind.LEASE) {
@@ -498,7 +502,7 @@ public final class Rows {
     long id = in.int64();
     int code = in.int8();
     ConsumptionKind kind =
-        ConsumptionKind.ofCode(code & ~(PAUSED | BY_UPDATE | IS_BOUND | ASSIGNS_POPS));
+        ConsumptionKind.ofCode(code & ~(PAUSED | BY_UPDATE | IS_BOUND | ASSIGNS_POPS | CANARY));
     Pause by = (code & BY_UPDATE) == 0 ? Pause.BY_OPERATOR : Pause.BY_UPDATE;
     Pause pause = (code & PAUSED) == 0 ? Pause.NONE : by;
     Optional<LiteBinding> lite =
@@ -515,7 +519,8 @@ public final class Rows {
             in.int8() == 1,
             in.hasMore() ? in.int64() : ConsumerGroupSettings.DEFAULT_FILTER_KEEP_MILLIS,
             remainingNumbers(in),
-            lite),
+            lite,
+            (code & CANARY) != 0),
         pause,
         (code & ASSIGNS_POPS) != 0);
   }

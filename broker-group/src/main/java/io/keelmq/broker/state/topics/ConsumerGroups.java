@@ -185,13 +185,15 @@ public final class ConsumerGroups {
   }
 
   /**
-   * Ignores how long filters are kept, and retry delays or a binding that the caller has left out.
+   * Ignores how long filters are kept, and retry delays, canaries or a binding that the caller has
+   * left out.
    */
   public static boolean isSame(ConsumerGroupSettings present, ConsumerGroupSettings wanted) {
     return present.kind() == wanted.kind()
         && present.fifo() == wanted.fifo()
         && present.maxAttempts() == wanted.maxAttempts()
         && present.fromLatest() == wanted.fromLatest()
+        && (present.canary() || !wanted.canary())
         && (wanted.lite().isEmpty() || wanted.lite().equals(present.lite()))
         && (wanted.retryDelaysMillis().isEmpty()
             || wanted.retryDelaysMillis().equals(present.retryDelaysMillis()));
@@ -216,7 +218,10 @@ public final class ConsumerGroups {
       return invalid.get();
     }
     put(entry, command.getConsumerGroup(), found.get().id(), altered);
-    return Outcome.of(new Reply.Done());
+    // Messages that have waited for a canary may go to other consumers.
+    boolean frees = settings.canary() && !altered.canary();
+    return new Outcome(
+        new Reply.Done(), frees ? List.of(new Effect.GroupResumed(found.get().id())) : List.of());
   }
 
   /** Positions in names and the cursor of a queue cannot replace each other. */
@@ -525,7 +530,11 @@ public final class ConsumerGroups {
   public static Optional<Reply.Rejected> refusesOffsets(TableReads tables, String name) {
     return find(tables, name)
         .filter(group -> group.kind() == ConsumptionKind.LEASE)
-        .filter(group -> group.settings().lite().isPresent() || !isUnused(tables, group))
+        .filter(
+            group ->
+                group.settings().lite().isPresent()
+                    || group.settings().canary()
+                    || !isUnused(tables, group))
         .map(
             group ->
                 new Reply.Rejected(

@@ -221,7 +221,7 @@ final class FilterPlay {
   }
 
   private void read() {
-    known = LiveFilters.read(script.view, group(), topic());
+    known = LiveFilters.read(script.view, group(), topic(), false);
     consumers.forEach((filter, consumer) -> consumer.use().number = number(filter, known.rows()));
   }
 

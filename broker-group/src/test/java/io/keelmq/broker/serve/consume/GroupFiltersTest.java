@@ -15,6 +15,7 @@ import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.GroupFilter;
 import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.ClientDetails;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ConsumeResponse;
@@ -356,6 +357,73 @@ class GroupFiltersTest {
 
     cluster.runUntil(() -> cursor().waiting() == 1);
     take(open("old", "b||c"), 1, "c");
+  }
+
+  @Test
+  void aCanaryGetsItsMessagesWhileItIsThereAndTheOthersGetThemAfterwards() throws Exception {
+    allowCanaries(true);
+    var stable = open("stable", "");
+    var canary = open("canary", "new");
+    publish("old", "new", "new", "old");
+    take(stable, 2, "old");
+    take(canary, 2, "new");
+
+    canary.close();
+    publish("new", "old");
+    take(stable, 1, "old");
+    cluster.advance(Duration.ofSeconds(8));
+    assertEquals(1, cursor().waiting());
+    take(stable, 1, "new");
+
+    var back = open("canary", "new");
+    cluster.advance(Duration.ofSeconds(1));
+    publish("new");
+    take(back, 1, "new");
+  }
+
+  @Test
+  void messagesWaitForABusyCanaryUntilTheOptionIsTurnedOff() throws Exception {
+    allowCanaries(true);
+    var stable = open("stable", "");
+    TestConsumer.open(cluster.asyncStreams(0), consumer("canary", "g", "t").setTags("new"), 1);
+    publish("new", "new", "old");
+    take(stable, 1, "old");
+    cluster.advance(Duration.ofSeconds(15));
+    assertEquals(1, cursor().waiting());
+
+    allowCanaries(false);
+
+    take(stable, 1, "new");
+  }
+
+  @Test
+  void aNewCanaryGetsWhatHasWaitedForTheOthers() throws Exception {
+    allowCanaries(true);
+    open("stable", "").close();
+    var first = open("first", "a");
+    publish("b", "old", "a");
+    take(first, 1, "a");
+    var second =
+        TestConsumer.open(cluster.asyncStreams(0), consumer("second", "g", "t").setTags("b"), 1);
+    take(second, 1, "b");
+
+    take(open("stable", ""), 1, "old");
+  }
+
+  @Test
+  void aNewGroupWithoutACanaryWaitsForOneOnlyForAWhile() throws Exception {
+    allowCanaries(true);
+    publish("new");
+    var stable = open("stable", "");
+
+    cluster.advance(Duration.ofSeconds(8));
+    assertEquals(0, stable.waitingEvents());
+    take(stable, 1, "new");
+  }
+
+  private void allowCanaries(boolean canary) {
+    var change = AlterConsumerGroupRequest.newBuilder().setConsumerGroup("g").setCanary(canary);
+    assertEquals(canary, cluster.admin(1).alterConsumerGroup(change.build()).getCanary());
   }
 
   @Test

@@ -157,6 +157,7 @@ final class ConsumerLink {
     var received =
         new Received(
             group, ref.getLogIndex() + "." + ref.getOrdinal(), delivery.getAttempt(), places);
+    messages.forEach(message -> group.gotBy(name, message));
     client.model().received(received);
     credit(messages.size());
 

@@ -256,6 +256,17 @@ public final class Operator {
     change(AdminGrpc.getConvertConsumerGroupMethod(), request.build(), done);
   }
 
+  public void allowCanaries(Subscription group) {
+    change(
+        AdminGrpc.getAlterConsumerGroupMethod(),
+        AlterConsumerGroupRequest.newBuilder()
+            .setOrigin(origin())
+            .setConsumerGroup(group.consumerGroup())
+            .setCanary(true)
+            .build(),
+        () -> {});
+  }
+
   /**
    * Parks or skips a stored message.
    *

@@ -34,6 +34,7 @@ public final class PopConsumer implements Member {
   private final String name;
   private final Subscription group;
   private Optional<RemotingSocket> socket = Optional.empty();
+  private String tags = "*";
   private boolean joined;
   private boolean popping;
   private int pops;
@@ -43,6 +44,12 @@ public final class PopConsumer implements Member {
     this.client = client;
     this.name = name;
     this.group = group;
+  }
+
+  /** Joins with a filter. */
+  public void joinFor(String wantedTags) {
+    tags = wantedTags;
+    join();
   }
 
   @Override
@@ -69,7 +76,16 @@ public final class PopConsumer implements Member {
       ask(
           RequestCode.POP,
           Map.of(
-              "maxMsgNums", most, "invisibleTime", "10000", "pollTime", "5000", "initMode", start),
+              "maxMsgNums",
+              most,
+              "invisibleTime",
+              "10000",
+              "pollTime",
+              "5000",
+              "initMode",
+              start,
+              "exp",
+              tags),
           answer -> {
             emptyPops += answer.is(ResponseCode.NOTHING_POPPED) ? 1 : 0;
             if (answer.is(ResponseCode.SUCCESS) || emptyPops >= EMPTY_POPS_TO_START) {
@@ -88,6 +104,7 @@ public final class PopConsumer implements Member {
     ReceiptHandle handle = ReceiptHandle.parse(checkpoint.split(" ", -1)[8]).orElseThrow();
     var place = new Place(handle.lease().queue(), handle.offset());
     int attempt = read.reconsumeTimes() + 1;
+    group.gotBy(name, message);
     client
         .model()
         .received(new Received(group, name + "-" + ++pops, attempt, Map.of(message, place)));

@@ -23,6 +23,7 @@ public final class Subscription {
   /** How far the group has come with one message. */
   static final class Progress {
     boolean delivered;
+    final Set<String> consumers = new LinkedHashSet<>();
 
     /** The group got a later message first, which it may do if no filter wanted this one. */
     boolean overtaken;
@@ -92,6 +93,15 @@ public final class Subscription {
 
   public boolean hasProcessed(Sent message) {
     return progress(message).processed;
+  }
+
+  public void gotBy(String consumer, Sent message) {
+    progress(message).consumers.add(consumer);
+  }
+
+  /** The names of the streams and POP consumers that have got a message. */
+  public Set<String> consumersOf(Sent message) {
+    return progress(message).consumers;
   }
 
   public boolean wasDelivered(Sent message) {

@@ -78,6 +78,8 @@ class JsonFieldsTest {
     record(lines, "group", "create", "billing");
     record(lines, "group", "create", "shipping", "--kind", "lease", "--fifo", "--from", "latest");
     record(lines, "group", "list");
+    record(lines, "group", "alter", "shipping", "--canary", "on");
+    record(lines, "group", "alter", "shipping", "--canary", "off");
     record(lines, "group", "convert", "billing", "--to", "lease", "--fifo", "--max-attempts", "5");
     BusyConsumerGroups.plantIn(keelmq.broker.proxy);
     record(lines, "group", "describe", "billing");

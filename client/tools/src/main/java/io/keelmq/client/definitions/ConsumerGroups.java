@@ -29,7 +29,7 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
   private static final Duration MIN_DELAY = Duration.ofSeconds(1);
   private static final Duration MAX_DELAY = Duration.ofHours(12);
   private static final List<String> OF_LEASES =
-      List.of("fifo", "from", "max_attempts", "retry_delays", "filter_keep");
+      List.of("fifo", "from", "max_attempts", "retry_delays", "filter_keep", "canary");
   private static final List<String> OF_LITE =
       List.of("lite_parent", "lite_mode", "lite_quota", "lite_rewind");
 
@@ -80,6 +80,7 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
     }
     line.flag("paused").ifPresent(group::setPaused);
     line.flag("fifo").ifPresent(group::setFifo);
+    line.flag("canary").ifPresent(group::setCanary);
     line.choice("from", "earliest", "latest")
         .ifPresent(from -> group.setFromLatest(from.equals("latest")));
     line.value("max_attempts", text -> (int) Quantities.count(text, 1, MAX_ATTEMPTS))
@@ -138,6 +139,7 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
           "retry_delays",
           group.getRetryDelaysMillisList().stream().map(ConsumerGroups::text).toList());
       fields.put("filter_keep", text(group.getFilterKeepMillis()));
+      fields.put("canary", group.getCanary());
     }
     if (group.hasLite()) {
       fields.put("lite_parent", group.getLite().getTopic());
@@ -203,6 +205,7 @@ record ConsumerGroups(Admin admin) implements Kind<ConsumerGroup> {
         AlterConsumerGroupRequest.newBuilder()
             .setConsumerGroup(name(wanted))
             .setMaxAttempts(wanted.getMaxAttempts())
+            .setCanary(wanted.getCanary())
             .setFilterKeepMillis(wanted.getFilterKeepMillis());
     change.getRetryDelaysBuilder().addAllMillis(wanted.getRetryDelaysMillisList());
     if (wanted.hasLite()) {

@@ -70,6 +70,11 @@ public final class ConsumerGroupCommand extends ParentCommand {
     }
   }
 
+  enum Switch {
+    ON,
+    OFF
+  }
+
   /** Where a lease group starts in a topic. */
   enum Begin {
     EARLIEST,
@@ -117,6 +122,12 @@ public final class ConsumerGroupCommand extends ParentCommand {
                 + " 30d; default 10m. Also changes an existing group")
     Duration filterKeep;
 
+    @Option(
+        names = "--canary",
+        description =
+            "kind lease: consumers without a filter get only what no connected consumer's filter matches")
+    boolean canary;
+
     @Mixin LiteOptions lite;
 
     @Override
@@ -125,10 +136,10 @@ public final class ConsumerGroupCommand extends ParentCommand {
         throw CliError.usage("a group of lite topics cannot have --kind offset or --from latest");
       }
       fifo |= lite.isGiven();
-      if (fifo || maxAttempts != null || from != null || filterKeep != null) {
+      if (fifo || canary || maxAttempts != null || from != null || filterKeep != null) {
         if (kind == Kind.OFFSET) {
           throw CliError.usage(
-              "--fifo, --max-attempts, --from and --filter-keep apply to lease groups only: leave out --kind offset");
+              "--fifo, --max-attempts, --from, --filter-keep and --canary apply to lease groups only: leave out --kind offset");
         }
         kind = Kind.LEASE;
       }
@@ -140,6 +151,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
               .setConsumerGroup(name)
               .setKind(kind == null ? ConsumerGroupKind.OFFSET : kind.value())
               .setFifo(fifo)
+              .setCanary(canary)
               .setMaxAttempts(maxAttempts == null ? 0 : maxAttempts)
               .setFromLatest(from == Begin.LATEST);
       if (lite.isGiven()) {
@@ -167,7 +179,7 @@ public final class ConsumerGroupCommand extends ParentCommand {
   @Command(
       name = "alter",
       description =
-          "Changes the attempts, retry delays, filter time or lite settings of a lease group.")
+          "Changes the attempts, retry delays, filter time, canaries or lite settings of a lease group.")
   static final class Alter extends CliCommand {
     @Parameters(paramLabel = "NAME")
     String name;
@@ -192,16 +204,28 @@ public final class ConsumerGroupCommand extends ParentCommand {
         description = "how long messages wait for a filter after its last client has left")
     Duration filterKeep;
 
+    @Option(
+        names = "--canary",
+        paramLabel = "on|off",
+        description =
+            "on: consumers without a filter get only what no connected consumer's filter matches")
+    Switch canary;
+
     @Mixin LiteOptions lite;
 
     @Override
     protected void run() {
-      if (maxAttempts == null && delays == null && filterKeep == null && !lite.isGiven()) {
+      if (maxAttempts == null
+          && delays == null
+          && filterKeep == null
+          && canary == null
+          && !lite.isGiven()) {
         throw CliError.usage(
-            "give --max-attempts, --retry-delays, --filter-keep or a --lite option");
+            "give --max-attempts, --retry-delays, --filter-keep, --canary or a --lite option");
       }
       var change = AlterConsumerGroupRequest.newBuilder().setConsumerGroup(name);
       Optional.ofNullable(maxAttempts).ifPresent(change::setMaxAttempts);
+      Optional.ofNullable(canary).map(Switch.ON::equals).ifPresent(change::setCanary);
       Optional.ofNullable(filterKeep)
           .map(Duration::toMillis)
           .ifPresent(change::setFilterKeepMillis);
@@ -456,6 +480,11 @@ public final class ConsumerGroupCommand extends ParentCommand {
                         LiteWords.quota(lite),
                         LiteWords.rewind(lite)));
       }
+      if (group.getCanary()) {
+        command
+            .out()
+            .line(group.getConsumerGroup() + " prefers consumers with a filter (canaries)");
+      }
       if (group.getPaused()) {
         command.out().line(group.getConsumerGroup() + " is paused");
       }
@@ -487,6 +516,9 @@ public final class ConsumerGroupCommand extends ParentCommand {
           .put("lite_mode", LiteWords.mode(group.getLite()))
           .put("lite_quota", LiteWords.quota(group.getLite()))
           .put("lite_rewind", LiteWords.rewind(group.getLite()));
+    }
+    if (group.getCanary()) {
+      json.put("canary", true);
     }
     if (group.getPaused()) {
       json.put("paused", true);

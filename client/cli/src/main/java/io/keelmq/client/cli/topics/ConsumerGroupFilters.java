@@ -103,6 +103,9 @@ final class ConsumerGroupFilters {
    * Topics where members have different filters: usually a mistake, or a deployment in progress.
    */
   private static List<String> warnings(ConsumerGroupDescription group) {
+    if (group.getConsumerGroup().getCanary()) {
+      return List.of();
+    }
     Map<String, Map<String, Long>> byTopic =
         group.getMembersList().stream()
             .collect(
