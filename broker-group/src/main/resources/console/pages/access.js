@@ -189,8 +189,8 @@ export const quotas = () => async () => {
       ]),
     ),
     html`<p class="quiet">
-      The rates of a consumer group apply to the whole cluster. Other limits apply at each broker,
-      and their use is that of the busiest one.
+      The rates of a consumer group apply to the whole cluster. Other limits apply at each broker, and their use is that
+      of the busiest one.
     </p>`,
   ];
 };
