@@ -10,6 +10,8 @@ import io.keelmq.common.Observers;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.Namespaces;
 import io.keelmq.rocketmq.v2.Code;
+import io.keelmq.rocketmq.v2.EndTransactionRequest;
+import io.keelmq.rocketmq.v2.EndTransactionResponse;
 import io.keelmq.rocketmq.v2.HeartbeatRequest;
 import io.keelmq.rocketmq.v2.HeartbeatResponse;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
@@ -35,9 +37,9 @@ import java.util.function.Supplier;
 
 /**
  * The calls that RocketMQ 5 SDKs send to an access point: route queries, and from some SDKs message
- * recalls, lite subscriptions and assignment queries. SDKs send all other calls to the brokers in
- * the routes. Heartbeats and terminations are answered here too, and telemetry is forwarded to a
- * broker; the rest ends with UNIMPLEMENTED. Thread-safe.
+ * recalls, ends of transactions, lite subscriptions and assignment queries. SDKs send all other
+ * calls to the brokers in the routes. Heartbeats and terminations are answered here too, and
+ * telemetry is forwarded to a broker; the rest ends with UNIMPLEMENTED. Thread-safe.
  */
 final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
 
@@ -103,6 +105,19 @@ final class SdkService extends MessagingServiceGrpc.MessagingServiceImplBase {
         Optional.empty(),
         out,
         status -> RecallMessageResponse.newBuilder().setStatus(status).build());
+  }
+
+  /** Rust's SDK sends its commits, rollbacks and answers to checks here. */
+  @Override
+  public void endTransaction(
+      EndTransactionRequest request, StreamObserver<EndTransactionResponse> out) {
+    forward(
+        MessagingServiceGrpc.getEndTransactionMethod(),
+        request,
+        request.getTopic(),
+        Optional.empty(),
+        out,
+        status -> EndTransactionResponse.newBuilder().setStatus(status).build());
   }
 
   /** All SDKs send this to their access point, except Java's from 5.2.1. */

@@ -28,6 +28,8 @@ import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.SecurityOptions;
 import io.keelmq.rocketmq.v2.Address;
 import io.keelmq.rocketmq.v2.Code;
+import io.keelmq.rocketmq.v2.EndTransactionRequest;
+import io.keelmq.rocketmq.v2.EndTransactionResponse;
 import io.keelmq.rocketmq.v2.HeartbeatRequest;
 import io.keelmq.rocketmq.v2.MessagingServiceGrpc;
 import io.keelmq.rocketmq.v2.QueryAssignmentRequest;
@@ -363,6 +365,19 @@ class SdkServiceTest {
   }
 
   @Test
+  void forwardsTheEndOfATransaction() throws Exception {
+    broker = broker(Code.INVALID_TRANSACTION_ID);
+    report(leader("n1", 5).setClientAddress("127.0.0.1:" + broker.getPort()), "orders");
+    awaitReplicas(1);
+    var commit =
+        EndTransactionRequest.newBuilder().setTopic(Resource.newBuilder().setName("orders"));
+
+    EndTransactionResponse response = sdk("RUST").endTransaction(commit.build());
+
+    assertEquals(Code.INVALID_TRANSACTION_ID, response.getStatus().getCode());
+  }
+
+  @Test
   void forwardsARecallToTheGroupOfATopicInANamespace() throws Exception {
     broker = broker(Code.OK);
     int otherPort = FreePorts.next();
@@ -467,6 +482,16 @@ class SdkServiceTest {
                 RecallMessageResponse.newBuilder()
                     .setStatus(Status.newBuilder().setCode(code))
                     .setMessageId(request.getRecallHandle())
+                    .build());
+            out.onCompleted();
+          }
+
+          @Override
+          public void endTransaction(
+              EndTransactionRequest request, StreamObserver<EndTransactionResponse> out) {
+            out.onNext(
+                EndTransactionResponse.newBuilder()
+                    .setStatus(Status.newBuilder().setCode(code))
                     .build());
             out.onCompleted();
           }
