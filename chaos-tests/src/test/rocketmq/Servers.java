@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.apache.rocketmq.broker.BrokerController;
 import org.apache.rocketmq.common.BrokerConfig;
@@ -59,13 +60,25 @@ final class Servers {
     return LOOPBACK + ":" + names.getRemotingServer().localListenPort();
   }
 
+  /** Starts a broker without replicas. The parameters are those of {@link #prepareBroker}. */
+  static BrokerController startBroker(
+      BrokerConfig config, int port, Path folder, Map<String, String> more) throws Exception {
+    BrokerController broker = prepareBroker(config, port, folder, more);
+    withoutReplication((DefaultMessageStore) broker.getMessageStore());
+    start(broker);
+    if (!VERSION_4 && config.getNamesrvAddr() != null) {
+      broker.registerBrokerAll(true, false, true);
+    }
+    return broker;
+  }
+
   /**
    * @param port 0 for a free one, except in version 4. Otherwise the broker also takes the port
    *     minus 2
    * @param more lines of broker.conf, which system properties override. A version ignores those
    *     that it does not know
    */
-  static BrokerController startBroker(
+  static BrokerController prepareBroker(
       BrokerConfig config, int port, Path folder, Map<String, String> more) throws Exception {
     var settings = new Properties();
     for (String setting : SETTINGS.split("\\s")) {
@@ -95,13 +108,14 @@ final class Servers {
             (VERSION_4
                 ? field(BrokerController.class, "fastRemotingServer").get(broker)
                 : BrokerController.class.getMethod("getFastRemotingServer").invoke(broker)));
-    withoutReplication((DefaultMessageStore) broker.getMessageStore());
-    broker.start();
-    if (!VERSION_4 && config.getNamesrvAddr() != null) {
-      awaitNameServer(broker);
-      broker.registerBrokerAll(true, false, true);
-    }
     return broker;
+  }
+
+  static void start(BrokerController broker) throws Exception {
+    broker.start();
+    if (!VERSION_4 && broker.getBrokerConfig().getNamesrvAddr() != null) {
+      awaitNameServer(broker);
+    }
   }
 
   /** Version 5 skips a registration until another thread has connected to the name server. */
@@ -113,6 +127,13 @@ final class Servers {
     while (reached.isEmpty()) {
       check(System.nanoTime() - endNanos < 0);
       TimeUnit.MILLISECONDS.sleep(10);
+    }
+  }
+
+  /** The test has the deadline. */
+  static void until(Callable<Boolean> condition) throws Exception {
+    while (!condition.call()) {
+      Thread.sleep(50);
     }
   }
 
@@ -129,7 +150,7 @@ final class Servers {
   }
 
   /** Version 4 has no setting for that. */
-  private static void onLoopback(RemotingServer server) throws Exception {
+  static void onLoopback(RemotingServer server) throws Exception {
     var bootstrap =
         new ServerBootstrap() {
           @Override

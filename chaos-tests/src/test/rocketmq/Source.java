@@ -52,8 +52,8 @@ public class Source {
               Source::recallTimer,
               Source::releaseDelayed)) {
         stage.call();
-        until(() -> a.getMessageStore().dispatchBehindBytes() == 0);
-        until(() -> b.getMessageStore().dispatchBehindBytes() == 0);
+        Servers.until(() -> a.getMessageStore().dispatchBehindBytes() == 0);
+        Servers.until(() -> b.getMessageStore().dispatchBehindBytes() == 0);
         System.out.println("= " + nameServer);
         if (input.readLine() == null) {
           break;
@@ -118,11 +118,11 @@ public class Source {
     for (int job = 0; job < 4; job++) {
       send(message("jobs", "job"), new MessageQueue("jobs", "a", 0));
     }
-    until(() -> a.getMessageStore().getMaxOffsetInQueue("jobs", 0) == 4);
+    Servers.until(() -> a.getMessageStore().getMaxOffsetInQueue("jobs", 0) == 4);
     pop("stopped", 2, 1_000);
     String revive = PopAckConstants.buildClusterReviveTopic("DefaultCluster");
-    until(() -> a.getMessageStore().getMaxOffsetInQueue("%RETRY%stopped_jobs", 0) == 2);
-    until(
+    Servers.until(() -> a.getMessageStore().getMaxOffsetInQueue("%RETRY%stopped_jobs", 0) == 2);
+    Servers.until(
         () ->
             a.getConsumerOffsetManager().queryOffset(PopAckConstants.REVIVE_GROUP, revive, 0) >= 0);
     return null;
@@ -130,13 +130,13 @@ public class Source {
 
   private static Void leaveAllKinds() throws Exception {
     pop("working", 1, HOUR_MILLIS);
-    until(() -> a.getTimerMessageStore().getAllCongestNum() == 1);
+    Servers.until(() -> a.getTimerMessageStore().getAllCongestNum() == 1);
 
     var queue = new MessageQueue("orders", "b", 0);
     Message delayed = message("orders", "in two hours");
     delayed.setDelayTimeLevel(18);
     send(delayed, queue);
-    until(() -> b.getScheduleMessageService().getOffsetTable().containsKey(18));
+    Servers.until(() -> b.getScheduleMessageService().getOffsetTable().containsKey(18));
     Message half = message("orders", "undecided");
     MessageAccessor.putProperty(half, MessageConst.PROPERTY_TRANSACTION_PREPARED, "true");
     MessageAccessor.putProperty(half, MessageConst.PROPERTY_PRODUCER_GROUP, "source");
@@ -171,7 +171,7 @@ public class Source {
     level.setDelayTimeLevel(1);
     send(level, queue);
     send(timer("timer", 1_500), queue);
-    until(() -> a.getMessageStore().getMaxOffsetInQueue("orders", 1) == 102);
+    Servers.until(() -> a.getMessageStore().getMaxOffsetInQueue("orders", 1) == 102);
     return null;
   }
 
@@ -249,19 +249,12 @@ public class Source {
               }
             });
     check(popped.get().getMsgFoundList().size() == messages);
-    until(() -> a.getConsumerOffsetManager().queryOffset(group, "jobs", 0) == messages);
+    Servers.until(() -> a.getConsumerOffsetManager().queryOffset(group, "jobs", 0) == messages);
   }
 
   @SuppressWarnings("deprecation") // No other method leads to these calls.
   private static MQClientAPIImpl api() {
     return producer.getDefaultMQProducerImpl().getMqClientFactory().getMQClientAPIImpl();
-  }
-
-  /** The test has the deadline. */
-  private static void until(Callable<Boolean> condition) throws Exception {
-    while (!condition.call()) {
-      Thread.sleep(50);
-    }
   }
 
   private static void check(boolean expected) {

@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.bench.access.SecureSetup;
 import io.keelmq.client.MessagePlace;
 import io.keelmq.embedded.KeelExtension;
 import io.keelmq.local.ChildProcess;
 import io.keelmq.local.Distribution;
 import io.keelmq.sdk.CachedTool;
 import io.keelmq.sdk.Processes;
+import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.Progress;
 import io.keelmq.testing.Tools;
 import io.keelmq.v1.FindMessagesRequest;
@@ -22,11 +24,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code keelmq import} against the real RocketMQ of the programs in src/test/rocketmq. */
 @Tag("chaos")
@@ -50,7 +55,7 @@ class RocketmqImportTest {
   // One test for all stages, because RocketMQ is slow to start.
   @Test
   void copiesEverythingOrReportsIt() throws Exception {
-    startRocketmq("rocketmq", "Source");
+    startRocketmq("rocketmq", "Source", 0);
     nextStage();
     // These brokers have no store for users, which is RocketMQ's default.
     String plan = importWithExitCode(0, "--plan");
@@ -98,13 +103,7 @@ class RocketmqImportTest {
     assertHas(finished, "not copied (timers): 1 of all topics on a");
     assertEquals(1, finished.lines().filter(line -> line.contains("not copied")).count(), finished);
     assertFalse(finished.contains("becomes a dead letter"), finished);
-    var pending = FindMessagesRequest.newBuilder().setTopic("orders").setPending(true).setMax(10);
-    assertEquals(
-        List.of("in an hour", "in two hours"),
-        keel.client().inspector().findAll(pending.build(), soFar -> true).getMessagesList().stream()
-            .map(found -> found.getMessage().getBody().toStringUtf8())
-            .sorted()
-            .toList());
+    assertEquals(List.of("in an hour", "in two hours"), pendingOrders());
     assertEquals(
         1, keel.client().admin().describeTopic("%DLQ%billing").getQueues(0).getEndOffset());
 
@@ -118,7 +117,7 @@ class RocketmqImportTest {
 
   @Test
   void findsAllBrokersAndTheConsumersBehindAProxy() throws Exception {
-    startRocketmq("rocketmq-proxy", "ProxiedSource");
+    startRocketmq("rocketmq-proxy", "ProxiedSource", 0);
     nextStage();
     String plan = importWithExitCode(0, "--plan");
     assertHas(
@@ -135,10 +134,48 @@ class RocketmqImportTest {
     assertHas(importWithExitCode(0, "--finish", "--skip", "brokers"), "RocketMQ's brokers a, b:");
   }
 
-  private void startRocketmq(String tool, String program) throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"rocketmq-4.9.7", "rocketmq"})
+  void copiesFromServersThatRequireTls(String tool) throws Exception {
+    SecureSetup files = SecureSetup.in(folder);
+    SecureSetup other = SecureSetup.in(Files.createDirectory(folder.resolve("other")));
+    startRocketmq(tool, "TlsSource", 1);
+    nextStage();
+    String certificate = "--from-tls-certificate=" + files.file("n2.crt");
+    String key = "--from-tls-key=" + files.file("n2.key");
+
+    assertHas(importWithExitCode(1), "add --from-tls");
+    assertHas(importWithExitCode(1, "--from-tls"), "needs --from-tls-certificate");
+    assertHas(
+        importWithExitCode(1, certificate, key, "--from-tls-ca=" + other.file("ca.crt")),
+        "--from-tls-ca has its authority");
+    assertHas(importWithExitCode(1, "--from-tls-ca=" + files.file("users")), "cannot be used");
+    assertHas(importWithExitCode(1, "--from-tls-ca=missing"), "missing is not a readable file");
+    assertHas(
+        importWithExitCode(
+            0, "--finish", certificate, key, "--from-tls-ca=" + files.file("ca.crt")),
+        "orders: copied 50,");
+  }
+
+  private void startRocketmq(String tool, String program, int ports) throws Exception {
     Tools.require("mvn");
     home = CachedTool.folder(tool);
-    rocketmq = RocketmqProgram.start(home, program, folder);
+    String[] arguments =
+        Stream.generate(() -> "" + FreePorts.nextWithVipPort()).limit(ports).toArray(String[]::new);
+    rocketmq = RocketmqProgram.start(home, program, folder, arguments);
+  }
+
+  private List<String> pendingOrders() {
+    var pending = FindMessagesRequest.newBuilder().setTopic("orders").setPending(true).setMax(10);
+    return keel
+        .client()
+        .inspector()
+        .findAll(pending.build(), soFar -> true)
+        .getMessagesList()
+        .stream()
+        .map(found -> found.getMessage().getBody().toStringUtf8())
+        .sorted()
+        .toList();
   }
 
   private void nextStage() throws IOException {
@@ -150,18 +187,8 @@ class RocketmqImportTest {
 
   /** Returns both streams. */
   private String importWithExitCode(int expected, String... options) throws Exception {
-    var command = new ArrayList<String>();
-    command.add(Distribution.find().home().resolve("bin/keelmq").toString());
-    command.addAll(List.of("--endpoints", keel.endpoints(), "--timeout", "60s"));
-    command.addAll(List.of("import", "rocketmq", "--from", nameServer, "--rocketmq-home=" + home));
-    command.addAll(List.of(options));
     Path log = folder.resolve("import.txt");
-    // RocketMQ's SDK must not write to the real home folder.
-    Process process =
-        Processes.builder(folder, Map.of("KEELMQ_JAVA_OPTS", "-Duser.home=" + folder), log, command)
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
+    Process process = startImport(log, options);
     try {
       boolean ended = process.waitFor(Operator.DEADLINE.toSeconds() * 2, TimeUnit.SECONDS);
       String output = Files.readString(log);
@@ -171,6 +198,20 @@ class RocketmqImportTest {
     } finally {
       ChildProcess.kill(process);
     }
+  }
+
+  private Process startImport(Path log, String... options) throws IOException {
+    var command = new ArrayList<String>();
+    command.add(Distribution.find().home().resolve("bin/keelmq").toString());
+    command.addAll(List.of("--endpoints", keel.endpoints(), "--timeout", "60s"));
+    command.addAll(List.of("import", "rocketmq", "--from", nameServer, "--rocketmq-home=" + home));
+    command.addAll(List.of(options));
+    // RocketMQ's SDK must not write to the real home folder.
+    return Processes.builder(
+            folder, Map.of("KEELMQ_JAVA_OPTS", "-Duser.home=" + folder), log, command)
+        .redirectErrorStream(true)
+        .redirectOutput(log.toFile())
+        .start();
   }
 
   private Map<Integer, Long> offsets(String group) {

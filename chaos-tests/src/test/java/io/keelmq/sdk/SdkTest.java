@@ -126,6 +126,7 @@ class SdkTest {
         new SdkRun("node-tls", Toolchain.NODE, "", "tls"),
         // This SDK uses TLS by default. JavaSdkTest runs it so.
         new SdkRun("java-520-plaintext", Toolchain.JAVA, "5.2.0", "plaintext"),
+        new SdkRun("java-522", Toolchain.JAVA, "5.2.2", ""),
         new SdkRun("java-508", Toolchain.JAVA, "5.0.8", ""));
   }
 
