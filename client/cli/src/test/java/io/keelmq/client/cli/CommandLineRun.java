@@ -34,6 +34,9 @@ import org.junit.platform.commons.support.ReflectionSupport;
 public final class CommandLineRun implements BeforeEachCallback, AfterEachCallback {
   public static final Instant NOW = Instant.parse("2026-03-01T12:00:00Z");
 
+  /** The clock of the commands. The broker has the real one. */
+  public Instant now = NOW;
+
   public final FakeTopology topology = new FakeTopology();
   public SharedBroker broker;
 
@@ -88,7 +91,7 @@ public final class CommandLineRun implements BeforeEachCallback, AfterEachCallba
             terminal && !inIsRedirected,
             terminal && !outIsCaptured,
             terminal,
-            () -> NOW,
+            () -> now,
             nanos,
             new Stop());
     return KeelmqCommand.run(console, this::connect, args);

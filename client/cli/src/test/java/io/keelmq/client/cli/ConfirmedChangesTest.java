@@ -12,6 +12,7 @@ import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -104,6 +105,8 @@ class ConfirmedChangesTest {
   @ParameterizedTest
   @ValueSource(strings = {"latest", "2200-01-01T00:00:00Z"})
   void resetsToTheOffsetsThatItHasCounted(String to) {
+    keelmq.now = Instant.parse("2200-01-01T00:00:00Z");
+
     int status =
         runAndAgreeAfter(
             "group reset billing --topic orders --to " + to,
