@@ -203,7 +203,7 @@ class ArchitectureTest {
           client.bulk                   client common v1
           client.cli                    client client.cli.access client.cli.base client.cli.bench
           client.cli                    client.cli.cluster client.cli.messages client.cli.topics
-          client.cli                    client.definitions client.migrate common v1
+          client.cli                    client.definitions client.migrate common server v1
           client.cli                    client.migrate.plan client.migrate.rocketmq client.migrate.source
           client.cli.access             access client client.cli.base common edge.guard server.tls
           client.cli.access             client.doctor v1

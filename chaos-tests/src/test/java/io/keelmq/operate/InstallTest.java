@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.embedded.PortRuns;
+import io.keelmq.local.Distribution;
 import io.keelmq.sdk.Processes;
 import java.io.IOException;
 import java.net.URI;
@@ -126,6 +127,26 @@ class InstallTest {
           "keelmq cannot read",
           "/etc/keelmq/users");
     }
+  }
+
+  /** An empty file of hosts takes the place of the DNS. */
+  @Test
+  @Tag("system")
+  void aCommandWaitsQuietlyForANameThatDoesNotResolve() throws Exception {
+    Path out = folder.resolve("out");
+    Path hosts = Files.createFile(folder.resolve("hosts"));
+    String keelmq = Distribution.find().home().toAbsolutePath().resolve("bin/keelmq").toString();
+
+    Process init =
+        Processes.builder(
+                folder,
+                Map.of("KEELMQ_JAVA_OPTS", "-Djdk.net.hosts.file=" + hosts),
+                out,
+                List.of(keelmq, "cluster", "init", "--wait=2s", "--endpoints=ns1.invalid:9876"))
+            .start();
+
+    assertEquals(4, init.waitFor());
+    assertEquals(1, Files.readAllLines(out).size(), Files.readString(out));
   }
 
   /** For {@code bin/dev}. */

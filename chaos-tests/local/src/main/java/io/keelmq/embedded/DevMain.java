@@ -5,7 +5,6 @@ import io.keelmq.client.KeelException;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalProgram;
-import io.keelmq.server.GrpcLog;
 import io.keelmq.server.Shutdown;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicType;
@@ -45,7 +44,6 @@ public final class DevMain implements Callable<Integer> {
   Map<String, String> settings = new HashMap<>();
 
   public static void main(String[] args) {
-    GrpcLog.warningsOnly();
     LocalProgram.main(new DevMain(), args);
   }
 

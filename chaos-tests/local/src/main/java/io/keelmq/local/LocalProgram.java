@@ -5,6 +5,7 @@ import io.keelmq.common.ConfigurationException;
 import io.keelmq.common.HomePath;
 import io.keelmq.common.ProcessCharset;
 import io.keelmq.common.Quantities;
+import io.keelmq.server.GrpcLog;
 import java.nio.file.Path;
 import java.time.Duration;
 import picocli.CommandLine;
@@ -21,6 +22,7 @@ public final class LocalProgram {
 
   /** Does not return. */
   public static void main(Object command, String[] args) {
+    GrpcLog.warningsOnly();
     System.exit(run(command, args));
   }
 

@@ -3,7 +3,7 @@ package io.keelmq.server;
 import java.security.Security;
 
 /**
- * Shortens the time for which a server remembers host names. A container returns under another
+ * Shortens the time for which a program remembers host names. A container returns under another
  * address, and both the JDK and gRPC would use the old one for 30 s. Stateless.
  */
 public final class DnsCaches {

@@ -16,6 +16,7 @@ public final class GrpcLog {
   private static final Logger GRPC = Logger.getLogger("io.grpc");
   private static final Logger SERVER =
       Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerHandler");
+  private static final Logger CHANNELS = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
   private GrpcLog() {}
 
@@ -23,6 +24,12 @@ public final class GrpcLog {
   public static void warningsOnly() {
     GRPC.setLevel(Level.WARNING);
     SERVER.setFilter(record -> !isAboutClosedStream(record));
+    CHANNELS.setFilter(record -> !isAboutUnresolvedName(record));
+  }
+
+  /** In a container, a name often does not resolve until its server has started. */
+  private static boolean isAboutUnresolvedName(LogRecord record) {
+    return String.valueOf(record.getMessage()).contains("Failed to resolve name");
   }
 
   /**

@@ -8,6 +8,8 @@ import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.Stop;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.common.ProcessCharset;
+import io.keelmq.server.DnsCaches;
+import io.keelmq.server.GrpcLog;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -24,6 +26,8 @@ public final class KeelmqMain {
   private KeelmqMain() {}
 
   public static void main(String[] args) {
+    DnsCaches.shorten();
+    GrpcLog.warningsOnly();
     try {
       for (String argument : args) {
         ProcessCharset.require("\"" + argument + "\"", argument);
