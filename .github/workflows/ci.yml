@@ -1,4 +1,5 @@
 # Runs the phases of .ci/run on each supported JDK, and every night the parts of `.ci/run release`.
+# The part `podman` is left out, because it needs cgroup v1.
 name: CI
 
 on:

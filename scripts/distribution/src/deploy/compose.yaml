@@ -4,6 +4,8 @@ name: keelmq
 
 x-node: &node
   build: { context: .., dockerfile: deploy/Dockerfile }
+  # For the command `keelmq` in a container.
+  environment: { KEELMQ_ENDPOINTS: "ns1:9876,ns2:9876" }
   read_only: true
   # Native libraries are unpacked there.
   tmpfs: ["/tmp:exec,mode=1777"]
@@ -42,7 +44,7 @@ services:
     ports: ["127.0.0.1:8093:8091"]
   init:
     <<: *node
-    command: keelmq cluster init --wait 5m --endpoints ns1:9876,ns2:9876
+    command: keelmq cluster init --wait 5m
     restart: "no"
 
 volumes:
