@@ -28,7 +28,6 @@
         <include>demo</include>
         <include>dev</include>
         <include>keelmq</include>
-        <include>kubernetes-job</include>
         <include>maven-install</include>
         <include>nameserver</include>
         <include>stress</include>
@@ -46,15 +45,6 @@
     <fileSet>
       <directory>src/deploy</directory>
       <outputDirectory>deploy</outputDirectory>
-      <excludes>
-        <exclude>helm/monitoring/**</exclude>
-      </excludes>
-      <fileMode>0644</fileMode>
-    </fileSet>
-    <!-- In place of the checkout's link, of which Helm warns. -->
-    <fileSet>
-      <directory>src/deploy/monitoring</directory>
-      <outputDirectory>deploy/helm/monitoring</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>

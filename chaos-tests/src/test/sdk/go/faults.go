@@ -64,10 +64,7 @@ func config(group string) *rmq.Config {
 	return &rmq.Config{
 		Endpoint:      endpoints,
 		ConsumerGroup: group,
-		Credentials: &credentials.SessionCredentials{
-			AccessKey:    os.Getenv("ACCESS_KEY"),
-			AccessSecret: os.Getenv("SECRET"),
-		},
+		Credentials:   &credentials.SessionCredentials{},
 	}
 }
 

@@ -1,5 +1,5 @@
 {{- $name := include "keelmq.name" . }}
-{{- $pods := dict "root" . "component" "broker" "app" $name "own" .Values.broker }}
+{{- $pods := dict "root" . "app" $name "own" .Values.broker }}
 {{- $stable := ternary "client.stable.address=%s-stable" "remoting.address=%s-remoting" .Values.stableAddress.enabled }}
 {{- $settings := list
   "node=$(POD)"
@@ -9,107 +9,90 @@
   "remoting.vip.port=on"
   "name.servers=$(KEELMQ_ENDPOINTS)"
   "client.listen=0.0.0.0:8081"
-  "client.advertised=$(POD).$(NAMESPACE).svc:8081"
+  "client.advertised=$(HOST):8081"
   "raft.listen=0.0.0.0:10911"
   "raft.advertised=$(HOST):10911"
   "ops.listen=0.0.0.0:8091"
-  "ops.advertised=$(HOST):8091" }}
-{{- $open := concat (list 8079 8081 8091) .Values.networkPolicy.ports }}
-{{- with .Values.outside }}
-{{- if .enabled }}
-{{- $settings = concat $settings (list "outer.listen=0.0.0.0:8181" (printf "outer.advertised=%s:%d" .host (int .brokerPort))) }}
-{{- $open = concat $open (list 8179 8181) }}
-{{- end }}
-{{- end -}}
-# The Job {{ $name }}-setup records here that it has created the cluster, and never creates another one.
-apiVersion: v1
-kind: ConfigMap
-{{ include "keelmq.metadata" (list (printf "%s-cluster" $name) $pods) }}
----
+  "ops.advertised=$(HOST):8091" -}}
 apiVersion: v1
 kind: Service
-{{ include "keelmq.metadata" (list $name $pods) }}
+metadata: { name: {{ $name }} }
 spec:
   clusterIP: None
   # Nodes have to find each other to become ready.
   publishNotReadyAddresses: true
   selector: { app: {{ $name }} }
   ports: [{ name: grpc, port: 8081 }, { name: ops, port: 8091 }]
-{{- range until (int .Values.broker.replicas) }}
----
-# The routes of gRPC SDKs have this IP address, which stays when the pod restarts.
-apiVersion: v1
-kind: Service
-{{ include "keelmq.metadata" (list (printf "%s-%d" $name .) $pods) }}
-spec:
-  publishNotReadyAddresses: true
-  selector: { statefulset.kubernetes.io/pod-name: {{ $name }}-{{ . }} }
-  ports: [{ name: grpc, port: 8081 }]
-{{- end }}
 ---
 # One address for Remoting clients, which leads to any ready broker.
 apiVersion: v1
 kind: Service
-{{ include "keelmq.metadata" (list (printf "%s-remoting" $name) $pods) }}
+metadata: { name: {{ $name }}-remoting }
 spec:
   selector: { app: {{ $name }} }
   ports: [{ name: remoting, port: 8081 }, { name: remoting-vip, port: 8079 }]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-{{ include "keelmq.metadata" (list $name $pods) }}
+metadata: { name: {{ $name }} }
 spec:
   maxUnavailable: 1
   selector: { matchLabels: { app: {{ $name }} } }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-{{ include "keelmq.metadata" (list $name $pods) }}
+metadata: { name: {{ $name }} }
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.broker.replicas }}
   podManagementPolicy: Parallel
-  # A rolling update would ignore the disruption budget. The Job {{ $name }}-setup evicts the outdated pods instead.
-  updateStrategy: { type: OnDelete, rollingUpdate: null }
+  # A pod returns with another IP address. The cluster's DNS may remember the old one for 30 s, and
+  # SDKs ask for their routes every 30 s. Both must have happened before the next pod stops.
+  minReadySeconds: 65
   selector: { matchLabels: { app: {{ $name }} } }
   template:
-    {{- include "keelmq.podMetadata" $pods | nindent 4 }}
+    metadata: { labels: { app: {{ $name }} } }
     spec:
       # A broker serves its Remoting clients for up to 35 s, and transfers its groups, before it ends.
       terminationGracePeriodSeconds: 125
-      {{- include "keelmq.serverPod" $pods | nindent 6 }}
+      {{- include "keelmq.placement" $pods | trim | nindent 6 }}
+      {{- include "keelmq.files" $pods | nindent 6 }}
+      containers:
         - name: keelmq
-          ports:
-            - { name: ops, containerPort: 8091 }
-            {{- if .Values.outside.enabled }}
-            - { name: outer, containerPort: 8181 }
-            - { name: outer-vip, containerPort: 8179 }
-            {{- end }}
-          {{- include "keelmq.server" $pods | nindent 10 }}
+          ports: [{ name: ops, containerPort: 8091 }]
+          {{- include "keelmq.container" $pods | nindent 10 }}
             - { name: data, mountPath: /var/lib/keelmq }
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
             - { name: HOST, value: $(POD).{{ $name }}.$(NAMESPACE).svc }
-            {{- include "keelmq.client" $pods | nindent 12 }}
-            {{- include "keelmq.more" .Values.broker.env | trim | nindent 12 }}
+            - { name: KEELMQ_ENDPOINTS, value: {{ include "keelmq.nameServers" . | quote }} }
+            {{- /* The others are for the command `keelmq` in the pod. */}}
+            {{- if .Values.users.enabled }}
+            - { name: KEELMQ_ACCESS_KEY, value: {{ quote .Values.users.accessKey }} }
+            - { name: KEELMQ_SECRET_FILE, value: /run/keelmq/users/cluster.secret }
+            {{- end }}
+            {{- if .Values.tls.enabled }}
+            - { name: KEELMQ_TLS_CA, value: /run/keelmq/tls/$(POD)/ca.crt }
+            {{- end }}
           args:
             - broker
             {{- include "keelmq.settings" (set $pods "settings" $settings) | trim | nindent 12 }}
-        {{- include "keelmq.renewals" $pods | nindent 8 }}
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
-        {{- include "keelmq.claim" . | nindent 8 }}
-{{- if .Values.networkPolicy.enabled }}
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.broker.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources: { requests: { storage: {{ .Values.broker.storage.size }} } }
 ---
-# Only brokers reach the Raft port.
+# Raft traffic is not authenticated without tls.members=require.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-{{ include "keelmq.metadata" (list $name $pods) }}
+metadata: { name: {{ $name }} }
 spec:
   podSelector: { matchLabels: { app: {{ $name }} } }
   ingress:
-    - ports: [{{ range $i, $port := $open }}{{ if $i }}, {{ end }}{ port: {{ int $port }} }{{ end }}]
+    - ports: [{ port: 8079 }, { port: 8081 }, { port: 8091 }]
     - from: [{ podSelector: { matchLabels: { app: {{ $name }} } } }]
-{{- end }}

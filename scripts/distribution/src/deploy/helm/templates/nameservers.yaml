@@ -1,21 +1,9 @@
-{{- $release := include "keelmq.name" . }}
-{{- $name := printf "%s-ns" $release }}
-{{- $pods := dict "root" . "component" "name-server" "app" $name "own" .Values.nameServer }}
-{{- $settings := list "listen=0.0.0.0:9876" "ops.listen=0.0.0.0:9877" "sdk.resolve.names=always" }}
-{{- if .Values.outside.enabled }}
-{{- $settings = append $settings "outer.listen=0.0.0.0:9886" }}
-{{- end -}}
-# The address of the applications. Several clients accept only one name, or resolve a list of names only once.
+{{- $name := printf "%s-ns" (include "keelmq.name" .) }}
+{{- $pods := dict "root" . "app" $name "own" .Values.nameServer }}
+{{- $settings := list "listen=0.0.0.0:9876" "ops.listen=0.0.0.0:9877" "sdk.resolve.names=always" -}}
 apiVersion: v1
 kind: Service
-{{ include "keelmq.metadata" (list (printf "%s-clients" $release) $pods) }}
-spec:
-  selector: { app: {{ $release }}-{{ ternary "stable" "ns" .Values.stableAddress.enabled }} }
-  ports: [{ name: name-servers, port: 9876 }]
----
-apiVersion: v1
-kind: Service
-{{ include "keelmq.metadata" (list $name $pods) }}
+metadata: { name: {{ $name }} }
 spec:
   clusterIP: None
   # Nodes have to find each other to become ready.
@@ -25,38 +13,34 @@ spec:
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-{{ include "keelmq.metadata" (list $name $pods) }}
+metadata: { name: {{ $name }} }
 spec:
   maxUnavailable: 1
   selector: { matchLabels: { app: {{ $name }} } }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-{{ include "keelmq.metadata" (list $name $pods) }}
+metadata: { name: {{ $name }} }
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.nameServer.replicas }}
   podManagementPolicy: Parallel
-  # The Job {{ $release }}-setup evicts the outdated pods.
-  updateStrategy: { type: OnDelete, rollingUpdate: null }
+  minReadySeconds: 10
   selector: { matchLabels: { app: {{ $name }} } }
   template:
-    {{- include "keelmq.podMetadata" $pods | nindent 4 }}
+    metadata: { labels: { app: {{ $name }} } }
     spec:
       terminationGracePeriodSeconds: 90
-      {{- include "keelmq.serverPod" $pods | nindent 6 }}
+      {{- include "keelmq.placement" $pods | trim | nindent 6 }}
+      {{- include "keelmq.files" $pods | nindent 6 }}
+      containers:
         - name: keelmq
-          ports:
-            - { name: ops, containerPort: 9877 }
-            {{- if .Values.outside.enabled }}
-            - { name: outer-ns, containerPort: 9886 }
-            {{- end }}
-          {{- include "keelmq.lateConnections" . | nindent 10 }}
-          {{- include "keelmq.server" $pods | nindent 10 }}
-          {{- with .Values.nameServer.env }}
-          env: {{ toJson . }}
+          ports: [{ name: ops, containerPort: 9877 }]
+          {{- include "keelmq.container" $pods | nindent 10 }}
+          {{- if .Values.tls.enabled }}
+          env:
+            - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
           {{- end }}
           args:
             - nameserver
             {{- include "keelmq.settings" (set $pods "settings" $settings) | trim | nindent 12 }}
-        {{- include "keelmq.renewals" $pods | nindent 8 }}

@@ -18,7 +18,7 @@ record Manifests(List<JsonElement> objects) {
   static final Path DEPLOY = Path.of("../scripts/distribution/src/deploy");
   static final String NAMESPACE = "mq";
 
-  /** The option of Helm that switches on every part of the chart. */
+  /** The option of Helm that switches on users, TLS, zones and the stable address. */
   static final String ALL_PARTS = "--values=../.ci/lint/helm-values.yaml";
 
   /** The output of the chart. */
@@ -33,6 +33,14 @@ record Manifests(List<JsonElement> objects) {
         folder,
         Files.readString(DEPLOY.resolve("kubernetes/brokers.yaml"))
             + Files.readString(DEPLOY.resolve("kubernetes/nameservers.yaml")));
+  }
+
+  static Manifests read(Path file) throws IOException {
+    return new Manifests(JsonParser.parseString(Files.readString(file)).getAsJsonArray().asList());
+  }
+
+  void write(Path file) throws IOException {
+    Files.writeString(file, objects.toString());
   }
 
   List<JsonElement> all(String kind) {
@@ -71,7 +79,7 @@ record Manifests(List<JsonElement> objects) {
     return list(object, path).stream().map(JsonElement::getAsString).toList();
   }
 
-  /** The first container of a StatefulSet, Deployment or Job. */
+  /** The only container of a StatefulSet or Deployment. */
   static JsonElement container(JsonElement workload) {
     return list(workload, "spec.template.spec.containers").get(0);
   }
@@ -102,7 +110,6 @@ record Manifests(List<JsonElement> objects) {
     // Helm would warn of the permissions of the user's own file.
     command.add("--kubeconfig=" + chart.resolve("none"));
     command.addAll(List.of(options));
-    // Helm also warns of the checkout's link to the alerts.
-    return SystemCommand.output(command).replaceAll("(?m)^.*found symbolic link.*\n", "");
+    return SystemCommand.output(command);
   }
 }
