@@ -42,6 +42,9 @@
     <!-- Remoting producers compress bodies with them. -->
     <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId></dependency>
     <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId></dependency>
+    <!-- They are loaded only for an archive on S3. -->
+    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId></dependency>
+    <dependency><groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId></dependency>
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty-shaded</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId></dependency>

@@ -19,7 +19,11 @@
 
   <dependencies>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-client</artifactId></dependency>
-    <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-broker-group</artifactId></dependency>
+    <dependency>
+      <groupId>io.keelmq</groupId><artifactId>keelmq-broker-group</artifactId>
+      <!-- A broker in a test has no archive on S3, and the application may have its own version of this SDK. -->
+      <exclusions><exclusion><groupId>software.amazon.awssdk</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-nameserver</artifactId></dependency>
     <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId></dependency>
     <!--

@@ -179,7 +179,7 @@
                   <force>true</force>
                   <failOnMissing>true</failOnMissing>
                   <failOnBlacklist>true</failOnBlacklist>
-                  <includedLicenses>Apache-2.0|BSD-2-Clause|BSD-3-Clause|CC0-1.0|MIT</includedLicenses>
+                  <includedLicenses>Apache-2.0|BSD-2-Clause|BSD-3-Clause|CC0-1.0|MIT|MIT-0</includedLicenses>
                   <!-- The SPDX name of a licence, then its other names in the POMs of libraries. -->
                   <licenseMerges>
                     <licenseMerge>Apache-2.0|Apache 2.0|Apache License 2.0|Apache License, Version 2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0</licenseMerge>
