@@ -3,7 +3,7 @@
 # without root or apt-get; the checks and tests then report what is missing.
 
 programs=${XDG_CACHE_HOME:-$HOME/.cache}/keelmq/programs
-PATH=$programs/go/bin:$programs/node/bin:$programs/prometheus/usr/bin:$PATH:/usr/sbin:/sbin
+PATH=$programs/go/bin:$programs/node/bin:$programs/rust/bin:$programs/prometheus/usr/bin:$PATH:/usr/sbin:/sbin
 lists_updated=false
 
 install_missing() {
@@ -23,6 +23,7 @@ install_missing() {
       netavark) from_debian netavark aardvark-dns iptables ;;
       go) from_conda_or_debian go go-nocgo=1.25 golang-go ;;
       node) from_conda_or_debian node nodejs=22 nodejs npm ;;
+      cargo) from_conda_or_debian rust rust=1.96 cargo ;;
       prometheus) unpack_from_debian prometheus ;;
       *) from_debian "$program" ;;
     esac
@@ -56,8 +57,8 @@ unpack_from_debian() {
   popd >/dev/null || return
 }
 
-# The SDK needs Go 1.25, which Go 1.21 and later fetch by themselves, and Playwright needs Node 20. Debian has such versions
-# from release 13 on.
+# The SDK needs Go 1.25, which Go 1.21 and later fetch by themselves. Playwright needs Node 20, and the scenarios in Rust
+# need Cargo 1.84. Debian has such versions from release 13 on.
 #   from_conda_or_debian FOLDER CONDA-PACKAGE DEBIAN-PACKAGE...
 from_conda_or_debian() {
   if command -v micromamba >/dev/null; then

@@ -46,7 +46,7 @@ jobs:
           java-version: ${{ matrix.jdk }}
       # As root with CI=true, a phase installs its tools, and fails if one is missing.
       - name: Run the phase
-        run: sudo env CI=true "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" .ci/run ${{ matrix.phase }}
+        run: sudo env CI=true "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "RUSTUP_HOME=$HOME/.rustup" .ci/run ${{ matrix.phase }}
       # Some of the files are readable only by root.
       - name: Pack the logs
         if: failure()

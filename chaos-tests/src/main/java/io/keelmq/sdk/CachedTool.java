@@ -24,7 +24,7 @@ public final class CachedTool {
               + "|ENOTFOUND|EAI_AGAIN|ETIMEDOUT|ECONNREFUSED|ECONNRESET|npm (ERR!|error) code E[45]"
               + "|Could not find a version|No matching distribution|Max retries exceeded"
               + "|dial tcp|no such host|i/o timeout|connection refused|40[34] Forbidden|404 Not Found"
-              + "|410 Gone|50[234] ");
+              + "|410 Gone|50[234] |failed to download");
 
   private CachedTool() {}
 

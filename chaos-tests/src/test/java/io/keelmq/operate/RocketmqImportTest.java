@@ -17,13 +17,16 @@ import io.keelmq.testing.Progress;
 import io.keelmq.testing.Tools;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.TopicType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -31,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code keelmq import} against the real RocketMQ of the programs in src/test/rocketmq. */
@@ -135,6 +139,37 @@ class RocketmqImportTest {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "rocketmq-4.9.7, DledgerSource, 6",
+    "rocketmq, DledgerSource, 6",
+    "rocketmq, ControlledSource, 3"
+  })
+  void followsAChangeOfTheMaster(String tool, String program, int ports) throws Exception {
+    startRocketmq(tool, program, ports);
+    nextStage();
+    String plan = importWithExitCode(0, "--plan");
+    assertFalse(plan.contains("NOT_EXAMINED") || plan.contains("NAME_SERVERS"), plan);
+
+    keel.client().admin().createTopic("orders", TopicType.MIXED, 1, Duration.ZERO);
+    Process follow = startImport(folder.resolve("follow.txt"), "--follow");
+    try {
+      awaitOrders(50);
+      nextStage();
+      awaitOrders(100);
+    } finally {
+      follow.destroy();
+      follow.onExit().join();
+    }
+
+    assertHas(importWithExitCode(0, "--finish"), "orders: copied 0, present 100, missed 0");
+    assertEquals(
+        IntStream.range(0, 100).mapToObj(Integer::toString).toList(),
+        IntStream.range(0, 100).mapToObj(at -> order(0, at).getBody().toStringUtf8()).toList());
+    assertEquals(List.of("after 0", "after 50"), pendingOrders());
+    assertEquals(Map.of(0, 30L), offsets("billing"));
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"rocketmq-4.9.7", "rocketmq"})
   void copiesFromServersThatRequireTls(String tool) throws Exception {
     SecureSetup files = SecureSetup.in(folder);
@@ -163,6 +198,13 @@ class RocketmqImportTest {
     String[] arguments =
         Stream.generate(() -> "" + FreePorts.nextWithVipPort()).limit(ports).toArray(String[]::new);
     rocketmq = RocketmqProgram.start(home, program, folder, arguments);
+  }
+
+  private void awaitOrders(long count) {
+    Operator.eventually(
+        () ->
+            assertEquals(
+                count, keel.client().admin().describeTopic("orders").getQueues(0).getEndOffset()));
   }
 
   private List<String> pendingOrders() {

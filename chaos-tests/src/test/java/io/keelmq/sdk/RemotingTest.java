@@ -66,6 +66,11 @@ class RemotingTest {
         "newest", ScenarioClient.JAVA_5_5, "-Dtls.enable=true -Drocketmq.serialize.type=ROCKETMQ");
   }
 
+  @TestFactory
+  Stream<DynamicTest> itsPatchRelease() throws Exception {
+    return asTeam("patched", ScenarioClient.JAVA_5_5_1, "-Dtls.enable=false");
+  }
+
   private static Stream<DynamicTest> asTeam(String team, ScenarioClient client, String options)
       throws Exception {
     SecureSetup.createTeam(scratch.cluster(), root, team, SECRET);

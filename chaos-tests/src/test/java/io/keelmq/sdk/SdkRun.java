@@ -57,7 +57,7 @@ record SdkRun(String name, Toolchain toolchain, String version, String security)
 
   private static final int QUEUES = 4;
   private static final int DLQ_AFTER = 2;
-  private static final Duration RUN_WITHIN = Duration.ofMinutes(3);
+  static final Duration RUN_WITHIN = Duration.ofMinutes(3);
 
   /** The result of each scenario: PASS, FAIL or SKIP, and details. */
   record Outcome(Map<String, String> lines) {
@@ -103,16 +103,19 @@ record SdkRun(String name, Toolchain toolchain, String version, String security)
     scenarios().stream()
         .filter(SdkRun::isLite)
         .forEach(scenario -> LiteSetup.ofScenario(name + "-" + scenario).create(admin));
-    TOPICS.forEach(
-        (topic, type) -> admin.createTopic(name + "-" + topic, type, QUEUES, Duration.ZERO));
-    admin.createConsumerGroup(lease("fifo").setFifo(true).build());
-    admin.createConsumerGroup(lease("dlq").setMaxAttempts(DLQ_AFTER).build());
+    createTopics(admin, name);
   }
 
-  private ConsumerGroup.Builder lease(String scenario) {
-    return ConsumerGroup.newBuilder()
-        .setConsumerGroup(name + "-" + scenario)
-        .setKind(ConsumerGroupKind.LEASE);
+  /** Those of the scenarios without lite topics, and their groups. */
+  static void createTopics(Admin admin, String name) {
+    TOPICS.forEach(
+        (topic, type) -> admin.createTopic(name + "-" + topic, type, QUEUES, Duration.ZERO));
+    admin.createConsumerGroup(lease(name + "-fifo").setFifo(true).build());
+    admin.createConsumerGroup(lease(name + "-dlq").setMaxAttempts(DLQ_AFTER).build());
+  }
+
+  private static ConsumerGroup.Builder lease(String group) {
+    return ConsumerGroup.newBuilder().setConsumerGroup(group).setKind(ConsumerGroupKind.LEASE);
   }
 
   Outcome run(String endpoints) throws IOException, InterruptedException {

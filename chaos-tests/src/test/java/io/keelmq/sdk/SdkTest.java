@@ -9,6 +9,7 @@ import io.keelmq.local.Node;
 import io.keelmq.local.ScratchCluster;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,6 +129,21 @@ class SdkTest {
         new SdkRun("java-520-plaintext", Toolchain.JAVA, "5.2.0", "plaintext"),
         new SdkRun("java-522", Toolchain.JAVA, "5.2.2", ""),
         new SdkRun("java-508", Toolchain.JAVA, "5.0.8", ""));
+  }
+
+  /** This SDK has no push consumer, and none of the other programs of a {@link Toolchain}. */
+  @TestFactory
+  Stream<DynamicTest> rust() throws Exception {
+    String program = CachedTool.folder("sdk-rust").resolve("scenarios").toString();
+    SdkRun.createTopics(keel.admin(), "rust");
+    List<String> command =
+        List.of(program, cluster.nameServers().get(0).client().toString(), "rust");
+    Path log = Toolchain.BUILD.resolve("rust.log");
+    var outcome =
+        SdkRun.Outcome.of(
+            Processes.run(Toolchain.BUILD, Map.of(), log, SdkRun.RUN_WITHIN, command));
+    return Stream.of("normal", "fifo", "delay", "transaction", "tag", "sql")
+        .map(scenario -> DynamicTest.dynamicTest(scenario, () -> outcome.check(scenario)));
   }
 
   /** Starts all runs, and returns a test for each of their scenarios. */
