@@ -29,7 +29,8 @@ class ArchitectureTest {
           broker.memory
           broker           broker.state
           broker.sizes     broker broker.state
-          broker.replica   broker broker.memory broker.sizes broker.state
+          broker.archive   broker.memory broker.state
+          broker.replica   broker broker.archive broker.memory broker.sizes broker.state
           broker.serve     broker broker.memory broker.sizes broker.state
           broker.operate   broker broker.serve broker.sizes broker.state
           """);
@@ -79,6 +80,7 @@ class ArchitectureTest {
           broker                        broker.state.codec broker.state.machine broker.state.model
           broker                        v1
           broker.memory
+          broker.archive                broker.memory broker.state.model common server
           broker.sizes                  broker broker.state.machine broker.state.model
 
           broker.replica                access broker broker.memory broker.replica.datadir
@@ -276,8 +278,9 @@ class ArchitectureTest {
           com.google.protobuf.   client.read common edge.guard remoting remoting.transport
           com.google.protobuf.   client.migrate.copy client.migrate.pending client.migrate.rocketmq
           com.google.protobuf.   broker.serve.remoting.pop
-          com.google.protobuf.   broker.state.model
-          com.github.luben.      broker.serve.remoting.message broker.state.codec
+          com.google.protobuf.   broker.archive broker.state.model
+          com.github.luben.      broker.archive broker.serve.remoting.message broker.state.codec
+          software.amazon.       broker.archive
           net.jpountz.           broker.serve.remoting.message broker.state.codec
           org.apache.rocketmq.   client.migrate.rocketmq
           picocli.               client.cli client.cli.access client.cli.base client.cli.bench

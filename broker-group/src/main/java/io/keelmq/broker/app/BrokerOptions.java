@@ -1,4 +1,5 @@
 package io.keelmq.broker.app;
+import io.keelmq.broker.archive.ArchiveOptions;
 
 import io.keelmq.broker.operate.inspect.InspectOptions;
 import io.keelmq.broker.replica.datadir.ScrubPolicy;
@@ -43,6 +44,7 @@ import java.util.stream.Stream;
  * @param scrub how the log is read again to find damage
  * @param levels the feature levels that this replica supports
  * @param retention how disk space is freed
+ * @param archive where old messages are kept
  * @param balancesLeaders whether this broker spreads the leaders of all groups over the brokers
  * @param sharesFairly whether busy producers slow down for quiet ones
  * @param security how clients are authenticated
@@ -72,6 +74,7 @@ record BrokerOptions(
     ScrubPolicy scrub,
     LevelRange levels,
     RetentionPolicy retention,
+    Optional<ArchiveOptions> archive,
     boolean balancesLeaders,
     boolean sharesFairly,
     SecurityOptions security,
@@ -211,6 +214,7 @@ record BrokerOptions(
   static final List<Settings.Key> KEYS =
       Stream.of(
               OWN_KEYS,
+              ArchiveOptions.KEYS,
               SecurityOptions.KEYS,
               RocketmqOptions.KEYS,
               CheckOptions.KEYS,
@@ -303,6 +307,7 @@ record BrokerOptions(
         LevelRange.OF_THIS_VERSION.heldAt(
             settings.integer("feature.level.max", LevelRange.SERVED, LevelRange.NEWEST)),
         retention(settings),
+        ArchiveOptions.of(settings, System.getenv()),
         settings.oneOf("balance.leaders", ON, OFF).equals(ON),
         settings.oneOf("send.fair", ON, OFF).equals(ON),
         SecurityOptions.of(settings),

@@ -21,7 +21,10 @@ public enum MemoryUse {
   /** Messages for readers that have not taken them yet. */
   READS("reads", 2, 15),
   /** Pieces of a snapshot that is being sent or received. */
-  SNAPSHOTS("snapshots", 2, 5);
+  SNAPSHOTS("snapshots", 2, 5),
+
+  /** What was fetched from the archive. */
+  ARCHIVE("archive", 5, 0);
 
   private final String label;
   private final int heapPercent;

@@ -1,0 +1,42 @@
+package io.keelmq.broker.archive;
+
+import io.keelmq.broker.state.model.BodyAddress;
+import java.nio.ByteBuffer;
+import java.util.function.BiConsumer;
+
+/** Proves that a store has an object, and that every body in it can be read. */
+public final class ObjectCheck {
+  private ObjectCheck() {}
+
+  /**
+   * Fetches every byte, compares all checksums, inflates all blocks, and looks up every body in the
+   * index. Blocks. It holds the index and a few MiB in memory.
+   *
+   * @param bodies gets each body, in the order in which they were written
+   */
+  public static void verify(
+      ObjectStore store, ArchiveObject object, BiConsumer<BodyAddress, ByteBuffer> bodies)
+      throws ArchiveException {
+    ObjectIndex index = ObjectIndex.fetch(store, object);
+    var scan = new ObjectScan(store, object);
+    for (Footer.ChunkEntry entry : index.footer().chunks()) {
+      Chunk chunk = Chunk.decode(object.name(), scan.read(entry.extent()));
+      int block = -1;
+      byte[] plain = {};
+      for (Chunk.Body body : chunk.bodies()) {
+        if (body.block() != block) {
+          block = body.block();
+          plain = chunk.inflate(block);
+        }
+        if (!index.contains(body.address(), body.bytes())) {
+          throw ArchiveException.damaged(object.name(), "its index lacks " + body.address());
+        }
+        bodies.accept(body.address(), body.in(plain, body.bytes()));
+      }
+    }
+  }
+
+  public static void verify(ObjectStore store, ArchiveObject object) throws ArchiveException {
+    verify(store, object, (address, body) -> {});
+  }
+}

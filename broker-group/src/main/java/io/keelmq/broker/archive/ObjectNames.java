@@ -1,0 +1,21 @@
+package io.keelmq.broker.archive;
+
+import java.util.regex.Pattern;
+
+/** The names that every store accepts. None of them leads outside {@code archive.url}. */
+final class ObjectNames {
+  private static final Pattern NAME = Pattern.compile("[\\w-][\\w.-]*(/[\\w-][\\w.-]*)*");
+
+  private ObjectNames() {}
+
+  static boolean isValid(String name) {
+    return NAME.matcher(name).matches();
+  }
+
+  static String checked(String name) {
+    if (!isValid(name)) {
+      throw new IllegalArgumentException("\"" + name + "\" is not the name of an object");
+    }
+    return name;
+  }
+}

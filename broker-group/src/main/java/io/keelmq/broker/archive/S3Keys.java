@@ -1,0 +1,90 @@
+package io.keelmq.broker.archive;
+
+import io.keelmq.common.ConfigurationException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The credentials for S3. No message shows them, or any other text of their file. */
+record S3Keys(String id, String secret, Optional<String> sessionToken) {
+  private static final String ID = "AWS_ACCESS_KEY_ID";
+  private static final String SECRET = "AWS_SECRET_ACCESS_KEY";
+  private static final String TOKEN = "AWS_SESSION_TOKEN";
+  private static final int MAX_FILE_BYTES = 64 << 10;
+
+  /** It fits a file of environment variables, and AWS's own file with one profile. */
+  private static final Pattern LINE =
+      Pattern.compile(
+          "(?im)^\\h*(?:export\\h+)?(%s|%s|%s)\\h*=\\h*([\"']?)(.*?)\\2\\h*$"
+              .formatted(ID, SECRET, TOKEN));
+
+  /**
+   * A file is read again for each request, so new credentials need no restart.
+   *
+   * @throws ConfigurationException if there are none. The supplier may throw it later too
+   */
+  static Supplier<S3Keys> source(Optional<Path> file, Map<String, String> environment) {
+    Supplier<S3Keys> source =
+        file.isPresent()
+            ? () -> read(file.get())
+            : () -> of(environment, "the environment, or in the file " + ArchiveOptions.CREDENTIALS);
+    source.get();
+    return source;
+  }
+
+  @Override
+  public String toString() {
+    return "S3Keys[hidden]";
+  }
+
+  private static S3Keys read(Path file) {
+    String where = ArchiveOptions.CREDENTIALS + "=" + file;
+    var values = new HashMap<String, String>();
+    try (InputStream in = Files.newInputStream(file)) {
+      Matcher line = LINE.matcher(new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8));
+      while (line.find()) {
+        String name = line.group(1).toUpperCase(Locale.ROOT);
+        if (values.put(name, line.group(3)) != null) {
+          throw new ConfigurationException(
+              "%s sets %s twice: expected one set of credentials".formatted(where, name));
+        }
+      }
+    } catch (IOException e) {
+      throw new ConfigurationException(
+          "%s: expected a file that can be read (%s)".formatted(where, e.getClass().getSimpleName()),
+          e);
+    }
+    return of(values, where);
+  }
+
+  private static S3Keys of(Map<String, String> values, String where) {
+    return new S3Keys(
+        value(values, ID, where).orElseThrow(() -> lacks(ID, where)),
+        value(values, SECRET, where).orElseThrow(() -> lacks(SECRET, where)),
+        value(values, TOKEN, where));
+  }
+
+  /** The error of an HTTP client for a bad header would show the value. */
+  private static Optional<String> value(Map<String, String> values, String name, String where) {
+    String value = values.getOrDefault(name, "").strip();
+    if (!value.matches("[ -~]*")) {
+      throw new ConfigurationException(
+          "the archive on S3 expected one line of ASCII as %s in %s".formatted(name, where));
+    }
+    return Optional.of(value).filter(text -> !text.isEmpty());
+  }
+
+  private static ConfigurationException lacks(String name, String where) {
+    return new ConfigurationException(
+        "the archive on S3 has no credentials: expected %s in %s".formatted(name, where));
+  }
+}
