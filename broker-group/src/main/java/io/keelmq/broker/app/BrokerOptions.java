@@ -1,6 +1,6 @@
 package io.keelmq.broker.app;
-import io.keelmq.broker.archive.ArchiveOptions;
 
+import io.keelmq.broker.archive.ArchiveOptions;
 import io.keelmq.broker.operate.inspect.InspectOptions;
 import io.keelmq.broker.replica.datadir.ScrubPolicy;
 import io.keelmq.broker.replica.datadir.StorageLimits;

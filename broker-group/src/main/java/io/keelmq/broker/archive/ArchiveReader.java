@@ -11,6 +11,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
+import java.util.function.LongSupplier;
 
 /**
  * Reads archived bodies by their log addresses. Thread-safe. No method waits for the store. The
@@ -44,12 +45,20 @@ public final class ArchiveReader implements AutoCloseable {
    * @param share the cache fills it, so no other part may use it
    */
   public ArchiveReader(ObjectStore store, Scheduler scheduler, MemoryShare share) {
+    this(
+        store,
+        scheduler.pool("archive-read", THREADS, MAX_WAITING_REQUESTS),
+        scheduler::nanoTime,
+        share);
+  }
+
+  ArchiveReader(ObjectStore store, ExecutorService threads, LongSupplier nanos, MemoryShare share) {
     this.store = store;
-    this.threads = scheduler.pool("archive-read", THREADS, MAX_WAITING_REQUESTS);
+    this.threads = threads;
     this.cache = new ArchiveCache(share);
-    this.footers = new Fetches<>(scheduler, threads, cache::footer, cache::put);
-    this.pages = new Fetches<>(scheduler, threads, cache::page, cache::put);
-    this.chunks = new Fetches<>(scheduler, threads, cache::chunk, cache::put);
+    this.footers = new Fetches<>(nanos, threads, cache::footer, cache::put);
+    this.pages = new Fetches<>(nanos, threads, cache::page, cache::put);
+    this.chunks = new Fetches<>(nanos, threads, cache::chunk, cache::put);
   }
 
   /**

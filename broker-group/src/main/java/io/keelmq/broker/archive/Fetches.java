@@ -1,6 +1,5 @@
 package io.keelmq.broker.archive;
 
-import io.keelmq.server.Scheduler;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -11,6 +10,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Fetches one kind of part into the cache. Callers that want the same part share one request, and
@@ -27,7 +27,7 @@ final class Fetches<K, V> {
 
   private record Failure(ArchiveException cause, long atNanos) {}
 
-  private final Scheduler scheduler;
+  private final LongSupplier nanos;
   private final Executor threads;
   private final Function<K, Optional<V>> fromCache;
   private final BiConsumer<K, V> toCache;
@@ -35,11 +35,11 @@ final class Fetches<K, V> {
   private final Lru<K, Failure> failures = new Lru<>(MAX_FAILURES);
 
   Fetches(
-      Scheduler scheduler,
+      LongSupplier nanos,
       Executor threads,
       Function<K, Optional<V>> fromCache,
       BiConsumer<K, V> toCache) {
-    this.scheduler = scheduler;
+    this.nanos = nanos;
     this.threads = threads;
     this.fromCache = fromCache;
     this.toCache = toCache;
@@ -81,7 +81,7 @@ final class Fetches<K, V> {
             () ->
                 failures
                     .get(key)
-                    .filter(last -> scheduler.nanoTime() - last.atNanos() < FAILURE_PAUSE.toNanos())
+                    .filter(last -> nanos.getAsLong() - last.atNanos() < FAILURE_PAUSE.toNanos())
                     .map(last -> CompletableFuture.failedFuture(last.cause())));
   }
 
@@ -102,7 +102,7 @@ final class Fetches<K, V> {
 
   private void fail(K key, CompletableFuture<V> result, ArchiveException cause) {
     synchronized (this) {
-      failures.put(key, new Failure(cause, scheduler.nanoTime()), 1);
+      failures.put(key, new Failure(cause, nanos.getAsLong()), 1);
       running.remove(key);
     }
     result.completeExceptionally(cause);

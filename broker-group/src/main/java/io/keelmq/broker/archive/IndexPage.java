@@ -64,6 +64,6 @@ final class IndexPage {
   }
 
   long heapBytes() {
-    return 128 + content.length;
+    return 128L + content.length;
   }
 }

@@ -36,7 +36,8 @@ record S3Keys(String id, String secret, Optional<String> sessionToken) {
     Supplier<S3Keys> source =
         file.isPresent()
             ? () -> read(file.get())
-            : () -> of(environment, "the environment, or in the file " + ArchiveOptions.CREDENTIALS);
+            : () ->
+                of(environment, "the environment, or in the file " + ArchiveOptions.CREDENTIALS);
     source.get();
     return source;
   }
@@ -50,7 +51,8 @@ record S3Keys(String id, String secret, Optional<String> sessionToken) {
     String where = ArchiveOptions.CREDENTIALS + "=" + file;
     var values = new HashMap<String, String>();
     try (InputStream in = Files.newInputStream(file)) {
-      Matcher line = LINE.matcher(new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8));
+      Matcher line =
+          LINE.matcher(new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8));
       while (line.find()) {
         String name = line.group(1).toUpperCase(Locale.ROOT);
         if (values.put(name, line.group(3)) != null) {
@@ -60,7 +62,8 @@ record S3Keys(String id, String secret, Optional<String> sessionToken) {
       }
     } catch (IOException e) {
       throw new ConfigurationException(
-          "%s: expected a file that can be read (%s)".formatted(where, e.getClass().getSimpleName()),
+          "%s: expected a file that can be read (%s)"
+              .formatted(where, e.getClass().getSimpleName()),
           e);
     }
     return of(values, where);

@@ -1,0 +1,102 @@
+package io.keelmq.broker.archive;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.keelmq.common.ConfigurationException;
+import io.keelmq.server.Settings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ArchiveOptionsTest {
+  private static final String S3 = "archive.url=s3://old/a archive.s3.endpoint=http://127.0.0.1";
+
+  @TempDir Path folder;
+
+  @Test
+  void thereIsNoArchiveByDefault() {
+    assertEquals(
+        Optional.empty(), ArchiveOptions.of(Settings.parse(ArchiveOptions.KEYS), Map.of()));
+  }
+
+  @Test
+  void readsAFolder() {
+    ArchiveOptions options = of("archive.url=file:///mnt/old/ archive.after=2d", Map.of());
+
+    assertEquals("file:///mnt/old", options.url());
+    assertEquals(Optional.of(Duration.ofDays(2)), options.after());
+    assertInstanceOf(FileStore.class, options.store().get());
+  }
+
+  @Test
+  void takesCredentialsFromTheEnvironmentOrAFile() throws IOException {
+    var environment = Map.of("AWS_ACCESS_KEY_ID", "id", "AWS_SECRET_ACCESS_KEY", "hunter2");
+    Path file =
+        Files.writeString(
+            folder.resolve("keys"),
+            "[default]\r\naws_access_key_id = a\r\nexport AWS_SECRET_ACCESS_KEY='b/+='\r\n");
+
+    assertEquals("s3://old/a", of(S3, environment).url());
+    assertEquals(
+        new S3Keys("a", "b/+=", Optional.empty()),
+        S3Keys.source(Optional.of(file), environment).get());
+    assertFalse(S3Keys.source(Optional.empty(), environment).get().toString().contains("hunter2"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "archive.after=1d | no value, unless archive.url is set",
+        "archive.url=/mnt/old | s3://BUCKET/PREFIX or file:///FOLDER",
+        "archive.url=file://old | s3://BUCKET/PREFIX or file:///FOLDER",
+        "archive.url=s3://Old | a bucket of 3 to 63",
+        "archive.url=s3://old/a/../b | a prefix of",
+        "archive.url=s3://old | archive.s3.endpoint= (default): expected the URL",
+        "archive.url=s3://old archive.s3.endpoint=127.0.0.1:8333 | expected the URL",
+        "archive.url=file:///old archive.after=0s | archive.after=0s",
+        "archive.url=file:///old archive.s3.credentials=keys | unless archive.url begins with s3",
+        "archive.url=s3://id:hunter2@old | archive.url has a user or a password",
+        "archive.s3.endpoint=http://id:hunter2@127.0.0.1 | endpoint has a user or a password",
+        S3 + " | expected AWS_ACCESS_KEY_ID in the environment",
+        S3 + " archive.s3.style=dns | one of path, host",
+        S3 + " archive.s3.credentials=absent | expected a file that can be read"
+      })
+  void saysWhatItExpected(String settings, String expected) {
+    assertRefused(settings, expected);
+  }
+
+  @Test
+  void refusesABadFileOfCredentialsWithoutShowingIt() throws IOException {
+    Path file = folder.resolve("keys");
+
+    Files.writeString(file, "AWS_ACCESS_KEY_ID=id\nhunter2\n");
+    assertRefused(S3 + " archive.s3.credentials=" + file, "expected AWS_SECRET_ACCESS_KEY in");
+    Files.writeString(file, "aws_secret_access_key=hunter2\n[other]\naws_secret_access_key=x");
+    assertRefused(S3 + " archive.s3.credentials=" + file, "sets AWS_SECRET_ACCESS_KEY twice");
+  }
+
+  private static void assertRefused(String settings, String expected) {
+    String message =
+        assertThrows(ConfigurationException.class, () -> of(settings, Map.of())).getMessage();
+    assertTrue(message.contains(expected), message);
+    assertFalse(message.contains("hunter2"), message);
+  }
+
+  private static ArchiveOptions of(String settings, Map<String, String> environment) {
+    String[] arguments = settings.split(" (?=archive)", -1);
+    return ArchiveOptions.of(Settings.parse(ArchiveOptions.KEYS, arguments), environment)
+        .orElseThrow();
+  }
+}

@@ -1,0 +1,53 @@
+package io.keelmq.broker.archive;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+
+/** A store that counts its reads, and can be down. For one thread. */
+final class MemoryStore implements ObjectStore {
+  final NavigableMap<String, byte[]> objects = new TreeMap<>();
+  boolean isDown;
+  int gets;
+  long fetchedBytes;
+
+  @Override
+  public void put(String name, Path file) {
+    try {
+      objects.put(name, Files.readAllBytes(file));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public byte[] get(String name, long position, int bytes) throws ArchiveException {
+    gets++;
+    if (isDown) {
+      throw ArchiveException.unavailable("it is down");
+    }
+    if (!objects.containsKey(name)) {
+      throw ArchiveException.missing(name);
+    }
+    if (position + bytes > objects.get(name).length) {
+      throw ArchiveException.damaged(name, "it is too short");
+    }
+    fetchedBytes += bytes;
+    return Arrays.copyOfRange(objects.get(name), (int) position, (int) position + bytes);
+  }
+
+  @Override
+  public List<Listed> list(String folder, String after) {
+    throw new UnsupportedOperationException("readers do not list");
+  }
+
+  @Override
+  public void delete(String name) {
+    objects.remove(name);
+  }
+}
