@@ -43,9 +43,9 @@ final class ArchiveCache {
   ArchiveCache(MemoryShare share) {
     this.share = share;
     long percent = share.limitBytes() / 100;
-    footers = new Lru<>(10 * percent);
+    footers = new Lru<>(20 * percent);
     pages = new Lru<>(2 * percent);
-    chunks = new Lru<>(63 * percent, (part, cached) -> dropped(part));
+    chunks = new Lru<>(53 * percent, (part, cached) -> dropped(part));
     blocks = new Lru<>(25 * percent);
   }
 

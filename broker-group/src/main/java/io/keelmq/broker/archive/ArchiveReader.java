@@ -6,12 +6,14 @@ import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.server.Scheduler;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Reads archived bodies by their log addresses. Thread-safe. No method waits for the store. The
@@ -24,7 +26,10 @@ import java.util.function.LongSupplier;
 public final class ArchiveReader implements AutoCloseable {
   private static final int THREADS = 12;
   private static final int MAX_WAITING_REQUESTS = 2_048;
-  static final int CHUNKS_AHEAD = 3;
+  private static final int CHUNKS_AHEAD = 3;
+
+  /** A footer must be there before its chunks are wanted, or each would cost two round trips. */
+  private static final int FOOTERS_AHEAD = 2 * CHUNKS_AHEAD;
 
   /** The order of a broker group's objects, for reading ahead. */
   public interface Successors {
@@ -138,11 +143,20 @@ public final class ArchiveReader implements AutoCloseable {
                 fetchAhead(footer, new Part(object, next));
                 left--;
               }
-              for (var next = Optional.of(object); left > 0; left--) {
-                next = next.flatMap(successors::after);
-                next.ifPresent(following -> fetchFirstChunk(following, queue));
+              if (left > 0) {
+                List<ArchiveObject> following = following(object, successors);
+                following.stream().limit(left).forEach(next -> fetchFirstChunk(next, queue));
+                following.forEach(this::footer);
               }
             });
+  }
+
+  private static List<ArchiveObject> following(ArchiveObject object, Successors successors) {
+    return Stream.iterate(
+            successors.after(object), Optional::isPresent, last -> last.flatMap(successors::after))
+        .limit(FOOTERS_AHEAD)
+        .map(Optional::orElseThrow)
+        .toList();
   }
 
   private void fetchFirstChunk(ArchiveObject object, QueueKey queue) {

@@ -107,10 +107,6 @@ class ObjectFormatTest {
   @Test
   void readsTheGoldenObjectOfVersion1() throws IOException {
     var runs = SampleRun.log(new Random(1), 1_000, 600, 2, 240);
-    if (Boolean.getBoolean("regenerate")) {
-      write(runs);
-      Files.write(GOLDEN, store.objects.get("o"));
-    }
     byte[] golden = Files.readAllBytes(GOLDEN);
     store.objects.put("o", golden);
     ByteBuffer trailer = ByteBuffer.wrap(golden, golden.length - 16, 16);
