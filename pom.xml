@@ -197,9 +197,6 @@
             <groups>${test.tags}</groups>
             <systemPropertyVariables>
               <org.slf4j.simpleLogger.defaultLogLevel>warn</org.slf4j.simpleLogger.defaultLogLevel>
-              <!-- An ops port in a test's JVM must not take a stall of the machine for a slow client. -->
-              <sun.net.httpserver.maxReqTime>60</sun.net.httpserver.maxReqTime>
-              <sun.net.httpserver.maxRspTime>60</sun.net.httpserver.maxRspTime>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <test.records>${test.records}</test.records>
             </systemPropertyVariables>

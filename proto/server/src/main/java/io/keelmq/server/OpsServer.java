@@ -1,24 +1,16 @@
 package io.keelmq.server;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsServer;
 import io.keelmq.common.HostPort;
 import io.keelmq.common.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.ExecutorService;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -30,8 +22,7 @@ import org.slf4j.LoggerFactory;
  * healthy, else 503) and {@code /ready} (200 when it serves requests, else 503). The last two
  * return a line of JSON. A broker adds its console.
  *
- * <p>Thread-safe. Owns its dispatcher thread and a small pool. Closes slow and idle connections
- * after a few seconds.
+ * <p>Thread-safe.
  */
 public final class OpsServer implements AutoCloseable {
 
@@ -66,29 +57,31 @@ public final class OpsServer implements AutoCloseable {
     boolean allows(String path, String authorization, InetAddress from);
   }
 
+  /** Responds to each call, maybe later on another thread, unless it throws. */
+  @FunctionalInterface
+  public interface Pages {
+    void handle(HttpCall call) throws IOException;
+  }
+
   /** The pages, apart from those that are mounted. */
   public static final List<String> PAGES = List.of("/metrics", "/health", "/ready");
 
   private static final Logger log = LoggerFactory.getLogger(OpsServer.class);
 
-  private static final int THREADS = 4;
-  private static final int MAX_CONNECTIONS = 64;
-  private static final int BACKLOG = 32;
-  private static final int PIECE_BYTES = 32 << 10;
-  private static final int REQUEST_SECONDS = 2;
-  private static final int RESPONSE_SECONDS = 15;
+  /** A slow or idle connection ends after it. */
+  private static final Duration TIME_LIMIT = Duration.ofSeconds(30);
 
   private final HostPort listen;
   private final Metrics metrics;
   private final Supplier<Health> health;
   private final Supplier<Readiness> readiness;
 
-  private volatile Optional<Map.Entry<String, HttpHandler>> mounted = Optional.empty();
+  private volatile Optional<Map.Entry<String, Pages>> mounted = Optional.empty();
   private volatile Map<String, BooleanSupplier> checks = Map.of();
   private volatile PageCheck check = (path, authorization, from) -> true;
   private Optional<SSLContext> tls = Optional.empty();
-  private HttpServer server;
-  private ExecutorService pool;
+  private Optional<HttpListener> listener = Optional.empty();
+  private int port;
 
   /** The suppliers are called for each request, on a pool thread; they should not block. */
   public OpsServer(
@@ -102,28 +95,23 @@ public final class OpsServer implements AutoCloseable {
   /**
    * @throws IOException if the port cannot be opened; the message says what to do
    */
-  public synchronized void start(Scheduler scheduler) throws IOException {
-    limitConnections();
+  public void start(Scheduler scheduler) throws IOException {
+    start(scheduler, TIME_LIMIT);
+  }
+
+  synchronized void start(Scheduler scheduler, Duration timeLimit) throws IOException {
+    var opened = new HttpListener(tls, timeLimit, this::answer, scheduler);
     try {
-      var address = new InetSocketAddress(InetAddress.getByName(listen.host()), listen.port());
-      if (tls.isPresent()) {
-        HttpsServer https = HttpsServer.create(address, BACKLOG);
-        https.setHttpsConfigurator(new HttpsConfigurator(tls.get()));
-        server = https;
-      } else {
-        server = HttpServer.create(address, BACKLOG);
-      }
-    } catch (BindException | UnknownHostException e) {
+      port =
+          opened.start(new InetSocketAddress(InetAddress.getByName(listen.host()), listen.port()));
+    } catch (IOException e) {
+      opened.close();
       throw new IOException(
           "cannot listen on ops port %s: %s; stop the process that uses it or set ops.listen"
               .formatted(listen, e.getMessage()),
           e);
     }
-    // One request per connection at a time: the queue cannot overflow.
-    pool = scheduler.pool("ops", THREADS, MAX_CONNECTIONS);
-    server.setExecutor(pool);
-    server.createContext("/", this::answer);
-    server.start();
+    listener = Optional.of(opened);
   }
 
   /**
@@ -147,7 +135,7 @@ public final class OpsServer implements AutoCloseable {
    *
    * @param handler must not block: its threads also answer the probes
    */
-  public void mount(String path, HttpHandler handler) {
+  public void mount(String path, Pages handler) {
     mounted = Optional.of(Map.entry(path, handler));
   }
 
@@ -162,91 +150,59 @@ public final class OpsServer implements AutoCloseable {
 
   /** The port in use, also if port 0 was configured. */
   public synchronized int port() {
-    if (server == null) {
+    if (listener.isEmpty()) {
       throw new IllegalStateException("not started");
     }
-    return server.getAddress().getPort();
+    return port;
   }
 
   @Override
   public synchronized void close() {
-    if (server != null) {
-      server.stop(0);
-      pool.shutdownNow();
-    }
+    listener.ifPresent(HttpListener::close);
   }
 
-  /**
-   * The JDK's server reads its limits from system properties. Those of the operator take
-   * precedence.
-   */
-  private static void limitConnections() {
-    setIfAbsent("sun.net.httpserver.maxReqTime", REQUEST_SECONDS);
-    setIfAbsent("sun.net.httpserver.maxRspTime", RESPONSE_SECONDS);
-    setIfAbsent("jdk.httpserver.maxConnections", MAX_CONNECTIONS);
-    // Idle connections count too, and the pool of a proxy must leave some for the probes.
-    setIfAbsent("sun.net.httpserver.maxIdleConnections", MAX_CONNECTIONS / 2);
-    // Otherwise a body waits 40 ms for the acknowledgement of its headers.
-    setIfAbsent("sun.net.httpserver.nodelay", true);
-  }
-
-  private static void setIfAbsent(String property, Object value) {
-    if (System.getProperty(property) == null) {
-      System.setProperty(property, value.toString());
-    }
-  }
-
-  private void answer(HttpExchange exchange) throws IOException {
-    if (mounted.isPresent()
-        && (exchange.getRequestURI().getPath() + "/").startsWith(mounted.get().getKey() + "/")) {
-      mounted.get().getValue().handle(exchange);
-      return;
-    }
-    try (exchange) {
-      String method = exchange.getRequestMethod();
-      if (!method.equals("GET") && !method.equals("HEAD")) {
-        exchange.getResponseHeaders().set("Allow", "GET, HEAD");
-        send(exchange, 405, "text/plain", "405: only GET and HEAD are supported\n");
-        return;
+  private void answer(HttpCall call) {
+    try {
+      if (mounted.isPresent() && (call.path() + "/").startsWith(mounted.get().getKey() + "/")) {
+        mounted.get().getValue().handle(call);
+      } else if (call.method().equals("GET") || call.method().equals("HEAD")) {
+        answer(call, call.path());
+      } else {
+        call.setResponseHeader("Allow", "GET, HEAD");
+        send(call, 405, "text/plain", "405: only GET and HEAD are supported\n");
       }
-      try {
-        answer(exchange, exchange.getRequestURI().getPath());
-      } catch (RuntimeException e) {
-        log.warn("ops request failed path={}", exchange.getRequestURI().getPath(), e);
-        send(exchange, 500, "text/plain", "500: %s; see the log\n".formatted(e));
-      }
+    } catch (IOException | RuntimeException e) {
+      log.warn("ops request failed path={}", call.path(), e);
+      send(call, 500, "text/plain", "500: %s; see the log\n".formatted(e));
     }
   }
 
-  private void answer(HttpExchange exchange, String path) throws IOException {
+  private void answer(HttpCall call, String path) throws IOException {
     if (path.equals("/") && mounted.isPresent()) {
       String home = mounted.get().getKey() + "/";
-      exchange.getResponseHeaders().set("Location", "." + home);
-      send(exchange, 302, "text/plain", home);
+      call.setResponseHeader("Location", "." + home);
+      send(call, 302, "text/plain", home);
       return;
     }
     if (!PAGES.contains(path)) {
-      send(exchange, 404, "text/plain", "404: expected /metrics, /health or /ready\n");
+      send(call, 404, "text/plain", "404: expected /metrics, /health or /ready\n");
       return;
     }
-    if (!check.allows(
-        path,
-        Objects.toString(exchange.getRequestHeaders().getFirst("Authorization"), ""),
-        exchange.getRemoteAddress().getAddress())) {
-      exchange.getResponseHeaders().set("WWW-Authenticate", "Basic realm=\"keelmq\"");
-      send(exchange, 401, "text/plain", "401: expected a user with Get on Cluster:*\n");
+    if (!check.allows(path, call.headers().getOrDefault("Authorization", ""), call.from())) {
+      call.setResponseHeader("WWW-Authenticate", "Basic realm=\"keelmq\"");
+      send(call, 401, "text/plain", "401: expected a user with Get on Cluster:*\n");
       return;
     }
     switch (path) {
       case "/metrics" -> {
         var out = new ByteArrayOutputStream();
         metrics.writeText(out);
-        send(exchange, 200, metrics.contentType(), out.toByteArray());
+        call.respond(200, metrics.contentType(), out.toByteArray());
       }
       case "/health" -> {
         Health now = health.get();
         send(
-            exchange,
+            call,
             now.sound() ? 200 : 503,
             "application/json",
             new Json().put("sound", now.sound()).put("reason", now.reason()) + "\n");
@@ -254,8 +210,8 @@ public final class OpsServer implements AutoCloseable {
       case "/ready" -> {
         Readiness now = readiness.get();
         send(
-            exchange,
-            statusForBalancer(exchange.getRequestURI().getQuery()).orElse(now.ready() ? 200 : 503),
+            call,
+            statusForBalancer(call.query()).orElse(now.ready() ? 200 : 503),
             "application/json",
             new Json().put("ready", now.ready()).put("role", now.role()).put("reason", now.reason())
                 + "\n");
@@ -266,28 +222,12 @@ public final class OpsServer implements AutoCloseable {
 
   /** For HAProxy, 404 means: bring no new connections, but keep those that are open. */
   private Optional<Integer> statusForBalancer(String query) {
-    return Optional.ofNullable(query)
-        .map(checks::get)
+    return Optional.ofNullable(checks.get(query))
         .map(BooleanSupplier::getAsBoolean)
         .map(isWanted -> isWanted ? 200 : 404);
   }
 
-  private static void send(HttpExchange exchange, int status, String type, String body)
-      throws IOException {
-    send(exchange, status, type, body.getBytes(StandardCharsets.UTF_8));
-  }
-
-  public static void send(HttpExchange exchange, int status, String type, byte[] body)
-      throws IOException {
-    exchange.getResponseHeaders().set("Content-Type", type);
-    if (exchange.getRequestMethod().equals("HEAD")) {
-      exchange.sendResponseHeaders(status, -1);
-      return;
-    }
-    exchange.sendResponseHeaders(status, body.length);
-    // In pieces: the JDK keeps a buffer of twice the largest write for each connection.
-    for (int at = 0; at < body.length; at += PIECE_BYTES) {
-      exchange.getResponseBody().write(body, at, Math.min(PIECE_BYTES, body.length - at));
-    }
+  private static void send(HttpCall call, int status, String type, String body) {
+    call.respond(status, type, body.getBytes(StandardCharsets.UTF_8));
   }
 }

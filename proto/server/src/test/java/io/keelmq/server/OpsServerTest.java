@@ -1,14 +1,14 @@
 package io.keelmq.server;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.common.HostPort;
 import io.keelmq.testing.Seeds;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
@@ -19,13 +19,14 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.List;
+import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class OpsServerTest {
 
@@ -116,30 +117,43 @@ class OpsServerTest {
     assertEquals(200, get("/health").statusCode());
   }
 
-  /**
-   * Goal: incomplete requests do not keep the threads. Method: send more of them than there are
-   * threads, and wait until the server has closed them all.
-   */
+  @ParameterizedTest
+  @ValueSource(strings = {"hello\r\n\r\n", "GET /%% HTTP/1.1\r\n\r\n"})
+  void aMalformedRequestIs400(String sent) throws Exception {
+    try (Socket socket = connect()) {
+      write(socket, sent);
+
+      assertEquals("HTTP/1.1 400", text(socket.getInputStream().readNBytes(12)));
+    }
+  }
+
   @Test
-  void closesIncompleteRequestsAndServesOthers() throws Exception {
-    Process process = startAlone();
+  void closesAnIncompleteRequest() throws Exception {
+    server.close();
+    server.start(Scheduler.SYSTEM, Duration.ofMillis(100));
+
+    try (Socket socket = connect()) {
+      write(socket, "GET /hea");
+      awaitClosed(socket);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "GET /hea", "GET /health HTTP/1.1\r\n\r\n"})
+  void idleAndSlowConnectionsDoNotLockOutProbes(String sent) throws Exception {
     var sockets = new ArrayList<Socket>();
-    try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
-      int port = Integer.parseInt(output.readLine());
-      for (int i = 0; i < 12; i++) {
-        var socket = new Socket(InetAddress.getLoopbackAddress(), port);
+    try {
+      for (int i = 0; i < 100; i++) {
+        Socket socket = connect();
         sockets.add(socket);
-        socket.getOutputStream().write("GET /hea".getBytes(StandardCharsets.US_ASCII));
+        write(socket, sent);
+        if (sent.endsWith("\n")) {
+          assertEquals("HTTP/1.1 200", text(socket.getInputStream().readNBytes(12)));
+        }
       }
 
-      for (Socket socket : sockets) {
-        awaitClosed(socket);
-      }
-
-      assertEquals(
-          200, http.send(request(port, "/health").build(), BodyHandlers.ofString()).statusCode());
+      assertEquals(200, get("/health").statusCode());
     } finally {
-      process.destroyForcibly();
       for (Socket socket : sockets) {
         socket.close();
       }
@@ -147,48 +161,40 @@ class OpsServerTest {
   }
 
   @Test
-  void aPoolOfIdleConnectionsDoesNotLockOutProbes() throws Exception {
-    Process process =
-        startAlone("-Dsun.net.httpserver.maxReqTime=-1", "-Dsun.net.httpserver.maxRspTime=-1");
-    var pool = new ArrayList<Socket>();
-    try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
-      int port = Integer.parseInt(output.readLine());
-      for (int i = 0; i < 100; i++) {
-        var socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        pool.add(socket);
-        socket
-            .getOutputStream()
-            .write("GET /health HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+  void answersPipelinedRequestsInOrderAndHeadWithoutContent() throws Exception {
+    try (Socket socket = connect()) {
+      write(
+          socket,
+          "HEAD /health HTTP/1.1\r\n\r\nGET /nothing HTTP/1.1\r\n\r\nGET /ready HTTP/1.0\r\n\r\n");
 
-        assertEquals(
-            "HTTP/1.1 200",
-            new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII));
-      }
-    } finally {
-      process.destroyForcibly();
-      for (Socket socket : pool) {
-        socket.close();
-      }
+      String all = text(socket.getInputStream().readAllBytes());
+
+      assertTrue(all.matches("(?s)HTTP/1.1 200.*HTTP/1.1 404.*HTTP/1.1 200.*LEADER.*"), all);
+      assertFalse(all.contains("sound"), all);
     }
   }
 
-  /** Prints its port, and serves until its standard input ends. */
-  static final class Alone {
-    private Alone() {}
+  @Test
+  void answersAClientThatHasEndedItsOutput() throws Exception {
+    try (Socket socket = connect()) {
+      write(socket, "GET /health HTTP/1.1\r\n\r\n");
+      socket.shutdownOutput();
 
-    public static void main(String[] arguments) throws IOException {
-      var ready = new OpsServer.Readiness(true, "LEADER", "");
-      try (var alone =
-          new OpsServer(
-              new HostPort("127.0.0.1", 0),
-              new Metrics(),
-              () -> OpsServer.Health.SOUND,
-              () -> ready)) {
-        alone.start(Scheduler.SYSTEM);
-        System.out.println(alone.port());
-        System.in.transferTo(OutputStream.nullOutputStream());
-      }
+      assertTrue(text(socket.getInputStream().readAllBytes()).contains("sound"));
     }
+  }
+
+  @Test
+  void aLargeBodyIsCutAndALargeResponseArrivesWhole() throws Exception {
+    server.mount("/echo", call -> call.respond(200, "text/plain", call.body()));
+    var body = new byte[2 * HttpCall.MAX_BODY_BYTES];
+    Seeds.random(42).nextBytes(body);
+
+    var post = request("/echo").POST(BodyPublishers.ofByteArray(body)).expectContinue(true).build();
+
+    assertArrayEquals(
+        Arrays.copyOf(body, HttpCall.MAX_BODY_BYTES + 1),
+        http.send(post, BodyHandlers.ofByteArray()).body());
   }
 
   @Test
@@ -204,14 +210,12 @@ class OpsServerTest {
     assertTrue(message.contains("ops.listen"), message);
   }
 
-  /** The JDK reads its time limits once, so a server with other ones needs its own JVM. */
-  private static Process startAlone(String... options) throws IOException {
-    var command = new ArrayList<String>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xlog:disable"));
-    command.addAll(List.of(options));
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Alone.class.getName()));
-    return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+  private static void write(Socket socket, String text) throws IOException {
+    socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
+  }
+
+  private static String text(byte[] bytes) {
+    return new String(bytes, StandardCharsets.US_ASCII);
   }
 
   private static void awaitClosed(Socket socket) throws IOException {
@@ -233,11 +237,7 @@ class OpsServerTest {
   }
 
   private HttpRequest.Builder request(String path) {
-    return request(server.port(), path);
-  }
-
-  private static HttpRequest.Builder request(int port, String path) {
-    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + path))
         .timeout(Duration.ofSeconds(60));
   }
 }

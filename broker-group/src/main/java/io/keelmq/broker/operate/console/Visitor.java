@@ -1,15 +1,14 @@
 package io.keelmq.broker.operate.console;
 
-import com.sun.net.httpserver.Headers;
 import java.net.InetAddress;
 import java.util.Locale;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Where a request comes from. Not changed after its creation. */
-record Visitor(InetAddress address, Headers headers) {
+record Visitor(InetAddress address, Map<String, String> headers) {
   /**
    * Has the token of the session, or any other text. There is no cookie, and another site cannot
    * set a header without a permission that the console never gives.
@@ -59,6 +58,6 @@ record Visitor(InetAddress address, Headers headers) {
   }
 
   private String header(String name) {
-    return Objects.toString(headers.getFirst(name), "");
+    return headers.getOrDefault(name, "");
   }
 }

@@ -1,8 +1,5 @@
 package io.keelmq.broker.operate.console;
 
-import com.sun.net.httpserver.Headers;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpHandler;
 import io.keelmq.access.Need;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
@@ -11,6 +8,7 @@ import io.keelmq.common.Sizes;
 import io.keelmq.edge.guard.Account;
 import io.keelmq.edge.guard.EdgeSecurity;
 import io.keelmq.edge.guard.Users;
+import io.keelmq.server.HttpCall;
 import io.keelmq.server.OpsServer;
 import io.keelmq.server.Scheduler;
 import io.keelmq.v1.AccessRule.Action;
@@ -35,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * Serves the pages, and their calls at {@code api/NAME}. A call reaches the cluster in the name of
  * its visitor, so the rights that apply are those of any other client. Thread-safe.
  */
-public final class WebConsole implements HttpHandler, AutoCloseable {
+public final class WebConsole implements OpsServer.Pages, AutoCloseable {
   /** Clients of the broker's own cluster. They throw {@link KeelException}. */
   public interface Clients {
     /** Has all rights. */
@@ -53,7 +51,6 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
   private static final String API = PATH + "/api/";
   private static final int THREADS = 4;
   private static final int MAX_QUEUED = 16;
-  private static final int MAX_REQUEST_BYTES = 256 << 10;
 
   private final String node;
   private final String advertisedHost;
@@ -86,44 +83,44 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
   }
 
   @Override
-  public void handle(HttpExchange exchange) throws IOException {
-    String path = exchange.getRequestURI().getPath();
+  public void handle(HttpCall http) throws IOException {
+    String path = http.path();
     try {
       String method = path.startsWith(API) ? "POST" : "GET";
-      if (!exchange.getRequestMethod().equals(method)) {
-        exchange.getResponseHeaders().set("Allow", method);
+      if (!http.method().equals(method)) {
+        http.setResponseHeader("Allow", method);
         throw new HttpRefusal(405, "Expected " + method + ".");
       }
       if (path.startsWith(API)) {
-        queueCall(exchange, path.substring(API.length()));
+        queueCall(http, path.substring(API.length()));
       } else if (path.equals(PATH)) {
-        exchange.getResponseHeaders().set("Location", "." + PATH + "/");
-        send(exchange, 302, "text/plain", new byte[0]);
+        http.setResponseHeader("Location", "." + PATH + "/");
+        send(http, 302, "text/plain", new byte[0]);
       } else {
         String name = path.equals(PATH + "/") ? "index.html" : path.substring(PATH.length() + 1);
         byte[] file =
             ConsoleFiles.read(name)
                 .orElseThrow(() -> new HttpRefusal(404, "There is no such file."));
-        send(exchange, 200, ConsoleFiles.type(name), file);
+        send(http, 200, ConsoleFiles.type(name), file);
       }
     } catch (HttpRefusal e) {
-      refuse(exchange, e.status, e.getMessage());
+      refuse(http, e.status, e.getMessage());
     }
   }
 
-  private void queueCall(HttpExchange exchange, String name) throws IOException {
-    var visitor =
-        new Visitor(exchange.getRemoteAddress().getAddress(), exchange.getRequestHeaders());
+  private void queueCall(HttpCall http, String name) {
+    var visitor = new Visitor(http.from(), http.headers());
     Function<Arguments, Object> call = permitted(name, visitor);
-    byte[] body = exchange.getRequestBody().readNBytes(MAX_REQUEST_BYTES + 1);
-    if (body.length > MAX_REQUEST_BYTES) {
-      throw new HttpRefusal(413, "A request has at most " + Sizes.text(MAX_REQUEST_BYTES) + ".");
+    byte[] body = http.body();
+    if (body.length > HttpCall.MAX_BODY_BYTES) {
+      throw new HttpRefusal(
+          413, "A request has at most " + Sizes.text(HttpCall.MAX_BODY_BYTES) + ".");
     }
     try {
       threads.execute(
           () ->
               answer(
-                  exchange,
+                  http,
                   () -> call.apply(Arguments.parse(new String(body, StandardCharsets.UTF_8)))));
     } catch (RejectedExecutionException e) {
       throw new HttpRefusal(503, "The console is busy. Try again shortly.");
@@ -180,12 +177,12 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
     return changes.get(name);
   }
 
-  private static void answer(HttpExchange exchange, Supplier<Object> call) {
+  private static void answer(HttpCall http, Supplier<Object> call) {
     try {
-      send(exchange, 200, "application/json", AnswerJson.of(call.get()));
+      send(http, 200, "application/json", AnswerJson.of(call.get()));
     } catch (RuntimeException e) {
       Throwable failure = e instanceof CompletionException ? e.getCause() : e;
-      refuse(exchange, status(failure), String.valueOf(failure.getMessage()));
+      refuse(http, status(failure), String.valueOf(failure.getMessage()));
     }
   }
 
@@ -208,23 +205,17 @@ public final class WebConsole implements HttpHandler, AutoCloseable {
     return 500;
   }
 
-  private static void refuse(HttpExchange exchange, int status, String message) {
-    send(exchange, status, "application/json", AnswerJson.of(Map.of("error", message)));
+  private static void refuse(HttpCall http, int status, String message) {
+    send(http, status, "application/json", AnswerJson.of(Map.of("error", message)));
   }
 
-  private static void send(HttpExchange exchange, int status, String type, byte[] body) {
-    Headers headers = exchange.getResponseHeaders();
-
-    headers.set(
+  private static void send(HttpCall http, int status, String type, byte[] body) {
+    http.setResponseHeader(
         "Content-Security-Policy",
         "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'");
-    headers.set("X-Content-Type-Options", "nosniff");
-    headers.set("Cache-Control", "no-store");
-    try (exchange) {
-      OpsServer.send(exchange, status, type + "; charset=utf-8", body);
-    } catch (IOException e) {
-      LOG.debug("the browser has left", e);
-    }
+    http.setResponseHeader("X-Content-Type-Options", "nosniff");
+    http.setResponseHeader("Cache-Control", "no-store");
+    http.respond(status, type + "; charset=utf-8", body);
   }
 
   @Override

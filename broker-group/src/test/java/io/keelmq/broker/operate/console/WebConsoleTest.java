@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonParser;
-import com.sun.net.httpserver.Headers;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.Unavailable;
 import io.keelmq.common.HostPort;
@@ -24,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -148,9 +148,7 @@ class WebConsoleTest {
         assertEquals(403, call(change, headers), change);
       }
     }
-    var claimsLoopback = new Headers();
-    claimsLoopback.set("Host", "localhost");
-    claimsLoopback.set("Origin", "http://localhost:18091");
+    var claimsLoopback = Map.of("Host", "localhost", "Origin", "http://localhost:18091");
     assertTrue(new Visitor(InetAddress.getLoopbackAddress(), claimsLoopback).isLocal());
     assertFalse(new Visitor(InetAddress.getByName("192.0.2.1"), claimsLoopback).isLocal());
     assertEquals(403, status(logIn("", "nobody")));
