@@ -3,11 +3,13 @@ package io.keelmq.chaos;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
 import io.keelmq.remoting.RequestCode;
+import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.Progress;
 import io.keelmq.testing.RemotingTestClient;
 import java.time.Duration;
@@ -55,6 +57,38 @@ class RemotingRestartTest {
 
       cluster.startNode(broker);
       Progress.until(() -> brokers(tool), found -> found.contains(address));
+    }
+  }
+
+  @Test
+  void theRoutesBypassALoadBalancerWhileABrokerDrainsDirectly() {
+    String balancer = "127.0.0.1:" + FreePorts.next();
+    Map<String, String> settings =
+        Map.of(
+            "remoting.address", balancer, "remoting.drain.direct", "on", "remoting.drain", "10m");
+    TestCluster cluster = CLUSTERS.create(settings).start();
+    Node broker = cluster.brokers().get(0);
+
+    try (var tool = RemotingTestClient.connect(cluster.nameServers().get(0).clientPort())) {
+      Progress.until(() -> brokers(tool), found -> found.contains(balancer));
+      CompletableFuture<Void> stopped;
+      try (var client = RemotingTestClient.connect(broker.clientPort())) {
+        assertEquals(0, unregister(client));
+
+        stopped =
+            CompletableFuture.runAsync(
+                () -> cluster.stopNode(broker, PATIENCE), task -> new Thread(task).start());
+
+        String detour = Progress.until(() -> brokers(tool), found -> !found.contains(balancer));
+        assertTrue(
+            cluster.brokers().stream()
+                .anyMatch(other -> !other.equals(broker) && detour.contains(other.client() + "\"")),
+            detour);
+        assertEquals(0, unregister(client));
+      }
+      stopped.join();
+
+      Progress.until(() -> brokers(tool), found -> found.contains(balancer));
     }
   }
 

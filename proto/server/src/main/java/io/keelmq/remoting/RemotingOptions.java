@@ -27,6 +27,7 @@ import java.util.TreeMap;
  * @param port replaces the client port in routes; 0: none. The broker also listens there, and 2
  *     below it
  * @param drain how long a stopping broker serves its clients after it has left the routes
+ * @param drainsDirectly whether the clients of a load balancer can reach the brokers' own addresses
  * @param youngQueue a group without an offset begins at offset 0 if that message is younger
  * @param pullMessages the most messages in the answer to a pull, whatever the client asks for
  */
@@ -42,6 +43,7 @@ public record RemotingOptions(
     boolean hasVipPort,
     int port,
     Duration drain,
+    boolean drainsDirectly,
     Duration youngQueue,
     int pullMessages,
     DelayLevels delayLevels) {
@@ -59,6 +61,7 @@ public record RemotingOptions(
   private static final String VIP = "remoting.vip.port";
   private static final String PORT = "remoting.port";
   private static final String DRAIN = "remoting.drain";
+  private static final String DRAIN_DIRECT = "remoting.drain.direct";
   private static final String YOUNG = "remoting.young.queue";
   private static final String PULL = "remoting.pull.messages";
 
@@ -101,6 +104,11 @@ public record RemotingOptions(
                   + " also listens two ports below it. 0 turns this off."),
           Settings.key(
               DRAIN, "35s", "How long a stopping broker continues to serve its Remoting clients."),
+          Settings.key(
+              DRAIN_DIRECT,
+              OFF,
+              "If on, Remoting clients bypass the load balancer while a broker stops, so that no"
+                  + " send fails. They must reach the brokers' own addresses."),
           Settings.key(
               YOUNG,
               "10m",
@@ -147,6 +155,7 @@ public record RemotingOptions(
         isOn(settings, VIP),
         port,
         settings.duration(DRAIN, Duration.ZERO, Duration.ofMinutes(10)),
+        isOn(settings, DRAIN_DIRECT),
         settings.duration(YOUNG, Duration.ZERO, Duration.ofDays(3_650)),
         settings.integer(PULL, 1, 1_024),
         DelayLevels.of(settings));
@@ -192,6 +201,11 @@ public record RemotingOptions(
 
   public boolean hasLoadBalancer() {
     return stableAddress.isPresent() && !holdsStableAddress;
+  }
+
+  /** Whether routes name another broker's own address while this broker stops. */
+  public boolean vacatesStableAddress() {
+    return holdsStableAddress || (hasLoadBalancer() && drainsDirectly);
   }
 
   /** Whether brokers may see other IP addresses than those of the clients. */

@@ -83,7 +83,7 @@ public record ReplicaReports(
               .setLeaderFirst(remoting.leaderFirst())
               .setCreatesTopics(remoting.createsTopics())
               .setWithdrawn(withdrawn.getAsBoolean())
-              .setVacatesStableAddress(remoting.holdsStableAddress() && stopping.getAsBoolean())
+              .setVacatesStableAddress(remoting.vacatesStableAddress() && stopping.getAsBoolean())
               .setBrokerGroups(groups.names().size()));
     }
     // Read the version before the topics. If the topics are newer than the reported version, the

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.remoting;
 
+import com.google.common.collect.Comparators;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Handler;
@@ -19,8 +20,8 @@ import org.slf4j.LoggerFactory;
  * Keeps a stopping broker in service until its Remoting clients have left. They ask for routes
  * every 30 s, and nothing makes them ask earlier.
  *
- * <p>Behind a load balancer the route does not change, and clients stay. There the broker closes
- * each connection at a moment without calls. Thread-safe.
+ * <p>Behind a load balancer, clients may have no other route. There the broker closes each
+ * connection at a moment without calls, which fails a call that is just on its way. Thread-safe.
  */
 public final class RemotingDrain {
 
@@ -32,6 +33,9 @@ public final class RemotingDrain {
 
   /** The time in which a load balancer notices that this broker is not ready. */
   static final Duration BALANCER_LAG = Duration.ofSeconds(10);
+
+  /** The end of a drain in which routes bypass the load balancer. Outer routes cannot do that. */
+  static final Duration LAST_CALLS = Duration.ofSeconds(2);
 
   /** A client that is in a series of calls sends the next one within this time. */
   static final Duration QUIET = Duration.ofMillis(50);
@@ -121,7 +125,7 @@ public final class RemotingDrain {
     if (now - begunNanos >= options.drain().toNanos() || hopelessPolls >= HOPELESS_POLLS) {
       return false;
     }
-    if (options.hasLoadBalancer() && now - begunNanos >= BALANCER_LAG.toNanos()) {
+    if (options.hasLoadBalancer() && now - begunNanos >= timeToLeave().toNanos()) {
       connections.forEach(
           (connection, calls) -> {
             if (calls.open.get() == 0 && now - calls.endedNanos >= QUIET.toNanos()) {
@@ -130,6 +134,12 @@ public final class RemotingDrain {
           });
     }
     return !connections.isEmpty();
+  }
+
+  private Duration timeToLeave() {
+    return options.vacatesStableAddress()
+        ? Comparators.max(BALANCER_LAG, options.drain().minus(LAST_CALLS))
+        : BALANCER_LAG;
   }
 
   /** Only the connection's loop adds it. */

@@ -96,6 +96,20 @@ class RemotingDrainTest {
     assertFalse(pull.isDone());
   }
 
+  @Test
+  void keepsAQuietConnectionUntilItsClientHasTheRouteAroundTheLoadBalancer() {
+    drain = drain("remoting.address=mq:8081", "remoting.drain.direct=on");
+    call(RequestCode.SEND).complete(Answer.OK);
+    drain.begin();
+
+    pass(Duration.ofSeconds(32));
+    assertTrue(goesOn());
+    pass(Duration.ofSeconds(1));
+
+    assertFalse(goesOn());
+    assertFalse(client.isWritable());
+  }
+
   private RemotingDrain drain(String... settings) {
     return new RemotingDrain(
         RemotingOptions.of(Settings.parse(RemotingOptions.KEYS, settings)),
