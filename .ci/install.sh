@@ -20,6 +20,7 @@ install_missing() {
       ip) from_debian iproute2 ;;
       nft) from_debian nftables ;;
       gcc) from_debian gcc libc6-dev ;;
+      cni) from_debian containernetworking-plugins ;;
       netavark) from_debian netavark aardvark-dns iptables ;;
       go) from_conda_or_debian go go-nocgo=1.25 golang-go ;;
       node) from_conda_or_debian node nodejs=22 nodejs npm ;;
@@ -34,6 +35,7 @@ is_installed() {
   case $1 in
     python) python3 -c 'import venv, ensurepip' ;;
     node) command -v node && command -v npm ;;
+    cni) [[ -x /usr/lib/cni/ptp ]] ;;
     netavark) [[ -x /usr/lib/podman/aardvark-dns ]] ;;
     *) command -v "$1" ;;
   esac >/dev/null 2>&1

@@ -31,7 +31,7 @@ jobs:
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
           && '["test", "cluster", "smoke", "demo"]'
           || '["system_clients", "system_servers", "seeds_broker", "seeds_others", "seeds_clusters",
-          "long_clients", "long_servers", "stress_sends", "stress_others", "fuzz"]') }}
+          "long_clients", "long_servers", "kubernetes", "stress_sends", "stress_others", "fuzz"]') }}
         # The check treats warnings as errors, and each JDK has other warnings.
         include: [{ jdk: 17, phase: check }]
     steps:
@@ -44,9 +44,24 @@ jobs:
         with:
           distribution: temurin
           java-version: ${{ matrix.jdk }}
+      - name: Start kind with the image
+        if: matrix.phase == 'kubernetes'
+        run: |
+          mvn -B -ntp -q -DskipTests package
+          docker build --file chaos-tests/target/keelmq/deploy/Dockerfile --tag keelmq:test chaos-tests/target/keelmq
+          kind create cluster --config .ci/engines/kind.yaml --kubeconfig "$RUNNER_TEMP/kubeconfig" --wait 5m
+          kind load docker-image keelmq:test
+          cat >>"$GITHUB_ENV" <<END
+          KEELMQ_TEST_KUBECONFIG=$RUNNER_TEMP/kubeconfig
+          KEELMQ_TEST_IMAGE=keelmq:test
+          KEELMQ_TEST_SILENCE=docker exec "\$1" iptables -t raw -I PREROUTING -i eth0 -j DROP
+          KEELMQ_TEST_RESUME=docker exec "\$1" iptables -t raw -D PREROUTING -i eth0 -j DROP
+          END
       # As root with CI=true, a phase installs its tools, and fails if one is missing.
       - name: Run the phase
-        run: sudo env CI=true "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "RUSTUP_HOME=$HOME/.rustup" .ci/run ${{ matrix.phase }}
+        run: >-
+          sudo --preserve-env=KEELMQ_TEST_KUBECONFIG,KEELMQ_TEST_IMAGE,KEELMQ_TEST_SILENCE,KEELMQ_TEST_RESUME
+          env CI=true "PATH=$PATH" "JAVA_HOME=$JAVA_HOME" "RUSTUP_HOME=$HOME/.rustup" .ci/run ${{ matrix.phase }}
       # Some of the files are readable only by root.
       - name: Pack the logs
         if: failure()

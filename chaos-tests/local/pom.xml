@@ -16,6 +16,7 @@
   <dependencies>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-junit</artifactId></dependency>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-cli</artifactId></dependency>
+    <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
   </dependencies>
 
 </project>

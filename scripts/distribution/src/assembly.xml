@@ -28,6 +28,7 @@
         <include>demo</include>
         <include>dev</include>
         <include>keelmq</include>
+        <include>kubernetes-job</include>
         <include>maven-install</include>
         <include>nameserver</include>
         <include>stress</include>
@@ -45,6 +46,15 @@
     <fileSet>
       <directory>src/deploy</directory>
       <outputDirectory>deploy</outputDirectory>
+      <excludes>
+        <exclude>helm/monitoring/**</exclude>
+      </excludes>
+      <fileMode>0644</fileMode>
+    </fileSet>
+    <!-- In place of the checkout's link, of which Helm warns. -->
+    <fileSet>
+      <directory>src/deploy/monitoring</directory>
+      <outputDirectory>deploy/helm/monitoring</outputDirectory>
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>

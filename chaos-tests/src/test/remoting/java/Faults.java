@@ -14,6 +14,7 @@ import org.apache.rocketmq.client.consumer.listener.ConsumeConcurrentlyStatus;
 import org.apache.rocketmq.client.consumer.listener.ConsumeOrderlyStatus;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerConcurrently;
 import org.apache.rocketmq.client.consumer.listener.MessageListenerOrderly;
+import org.apache.rocketmq.client.consumer.rebalance.AllocateMessageQueueAveragely;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.LocalTransactionState;
 import org.apache.rocketmq.client.producer.MessageQueueSelector;
@@ -72,10 +73,10 @@ final class Faults implements TransactionListener {
   private Faults(String nameServers, String prefix) {
     this.nameServers = nameServers;
     this.prefix = prefix;
-    this.producer = new DefaultMQProducer(prefix);
-    this.normalSends = new DefaultMQProducer(prefix + "-normal");
-    this.delayedSends = new DefaultMQProducer(prefix + "-delay");
-    this.transactions = new TransactionMQProducer(prefix + "-transaction");
+    this.producer = new DefaultMQProducer(prefix, Scenario.signature());
+    this.normalSends = new DefaultMQProducer(prefix + "-normal", Scenario.signature());
+    this.delayedSends = new DefaultMQProducer(prefix + "-delay", Scenario.signature());
+    this.transactions = new TransactionMQProducer(prefix + "-transaction", Scenario.signature());
   }
 
   public static void main(String[] args) {
@@ -111,7 +112,7 @@ final class Faults implements TransactionListener {
   private void run(Consumers consumers) throws Exception {
     loadJsonCodec();
     transactions.setTransactionListener(this);
-    var bursts = new DefaultMQProducer(name("pipelined"));
+    var bursts = new DefaultMQProducer(name("pipelined"), Scenario.signature());
     var pipelined = new PipelinedSends(bursts, name("pipelined"));
     for (DefaultMQProducer each :
         List.of(producer, normalSends, delayedSends, transactions, bursts)) {
@@ -165,7 +166,9 @@ final class Faults implements TransactionListener {
   }
 
   DefaultMQPushConsumer consumer(String group, String... topics) throws Exception {
-    var consumer = new DefaultMQPushConsumer(name(group));
+    var consumer =
+        new DefaultMQPushConsumer(
+            name(group), Scenario.signature(), new AllocateMessageQueueAveragely());
     for (String topic : topics) {
       consumer.subscribe(name(topic), "*");
     }

@@ -64,7 +64,10 @@ func config(group string) *rmq.Config {
 	return &rmq.Config{
 		Endpoint:      endpoints,
 		ConsumerGroup: group,
-		Credentials:   &credentials.SessionCredentials{},
+		Credentials: &credentials.SessionCredentials{
+			AccessKey:    os.Getenv("ACCESS_KEY"),
+			AccessSecret: os.Getenv("SECRET"),
+		},
 	}
 }
 

@@ -12,6 +12,7 @@ import java.util.function.IntFunction;
 import org.apache.rocketmq.client.apis.ClientConfiguration;
 import org.apache.rocketmq.client.apis.ClientException;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
+import org.apache.rocketmq.client.apis.StaticSessionCredentialsProvider;
 import org.apache.rocketmq.client.apis.consumer.ConsumeResult;
 import org.apache.rocketmq.client.apis.consumer.FilterExpression;
 import org.apache.rocketmq.client.apis.consumer.LitePushConsumer;
@@ -44,6 +45,11 @@ final class SdkFaults {
   private SdkFaults(String endpoints, String prefix, boolean plaintext) {
     var builder = ClientConfiguration.newBuilder().setEndpoints(endpoints);
     builder.setRequestTimeout(Duration.ofSeconds(Long.parseLong(System.getenv("REQUEST_SECONDS"))));
+    String user = System.getenv("ACCESS_KEY");
+    if (user != null) {
+      builder.setCredentialProvider(
+          new StaticSessionCredentialsProvider(user, System.getenv("SECRET")));
+    }
     // The SDK uses TLS by default and does not verify certificates.
     this.configuration = (plaintext ? builder.enableSsl(false) : builder).build();
     this.prefix = prefix;

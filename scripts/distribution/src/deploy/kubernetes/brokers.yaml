@@ -1,9 +1,15 @@
 # Generated from the chart in deploy/helm. See docs/kubernetes.md.
 ---
-# Raft traffic is not authenticated without tls.members=require.
+# Only brokers reach the Raft port.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-metadata: { name: keelmq }
+metadata:
+  name: keelmq
+  labels:
+    app.kubernetes.io/name: keelmq
+    app.kubernetes.io/instance: keelmq
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/version: "1.0.0"
 spec:
   podSelector: { matchLabels: { app: keelmq } }
   ingress:
@@ -12,14 +18,37 @@ spec:
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: { name: keelmq }
+metadata:
+  name: keelmq
+  labels:
+    app.kubernetes.io/name: keelmq
+    app.kubernetes.io/instance: keelmq
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/version: "1.0.0"
 spec:
   maxUnavailable: 1
   selector: { matchLabels: { app: keelmq } }
 ---
+# The Job keelmq-setup records here that it has created the cluster, and never creates another one.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: keelmq-cluster
+  labels:
+    app.kubernetes.io/name: keelmq
+    app.kubernetes.io/instance: keelmq
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/version: "1.0.0"
+---
 apiVersion: v1
 kind: Service
-metadata: { name: keelmq }
+metadata:
+  name: keelmq
+  labels:
+    app.kubernetes.io/name: keelmq
+    app.kubernetes.io/instance: keelmq
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/version: "1.0.0"
 spec:
   clusterIP: None
   # Nodes have to find each other to become ready.
@@ -27,55 +56,125 @@ spec:
   selector: { app: keelmq }
   ports: [{ name: grpc, port: 8081 }, { name: ops, port: 8091 }]
 ---
+# The routes of gRPC SDKs have this IP address, which stays when the pod restarts.
+apiVersion: v1
+kind: Service
+metadata:
+  name: keelmq-0
+  labels:
+    app.kubernetes.io/name: keelmq
+    app.kubernetes.io/instance: keelmq
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/version: "1.0.0"
+spec:
+  publishNotReadyAddresses: true
+  selector: { statefulset.kubernetes.io/pod-name: keelmq-0 }
+  ports: [{ name: grpc, port: 8081 }, { name: remoting-vip, port: 8079 }]
+---
+# The routes of gRPC SDKs have this IP address, which stays when the pod restarts.
+apiVersion: v1
+kind: Service
+metadata:
+  name: keelmq-1
+  labels:
+    app.kubernetes.io/name: keelmq
+    app.kubernetes.io/instance: keelmq
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/version: "1.0.0"
+spec:
+  publishNotReadyAddresses: true
+  selector: { statefulset.kubernetes.io/pod-name: keelmq-1 }
+  ports: [{ name: grpc, port: 8081 }, { name: remoting-vip, port: 8079 }]
+---
+# The routes of gRPC SDKs have this IP address, which stays when the pod restarts.
+apiVersion: v1
+kind: Service
+metadata:
+  name: keelmq-2
+  labels:
+    app.kubernetes.io/name: keelmq
+    app.kubernetes.io/instance: keelmq
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/version: "1.0.0"
+spec:
+  publishNotReadyAddresses: true
+  selector: { statefulset.kubernetes.io/pod-name: keelmq-2 }
+  ports: [{ name: grpc, port: 8081 }, { name: remoting-vip, port: 8079 }]
+---
 # One address for Remoting clients, which leads to any ready broker.
 apiVersion: v1
 kind: Service
-metadata: { name: keelmq-remoting }
+metadata:
+  name: keelmq-remoting
+  labels:
+    app.kubernetes.io/name: keelmq
+    app.kubernetes.io/instance: keelmq
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/version: "1.0.0"
 spec:
   selector: { app: keelmq }
   ports: [{ name: remoting, port: 8081 }, { name: remoting-vip, port: 8079 }]
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: { name: keelmq }
+metadata:
+  name: keelmq
+  labels:
+    app.kubernetes.io/name: keelmq
+    app.kubernetes.io/instance: keelmq
+    app.kubernetes.io/component: broker
+    app.kubernetes.io/version: "1.0.0"
 spec:
   serviceName: keelmq
   replicas: 3
   podManagementPolicy: Parallel
-  # A pod returns with another IP address. The cluster's DNS may remember the old one for 30 s, and
-  # SDKs ask for their routes every 30 s. Both must have happened before the next pod stops.
-  minReadySeconds: 65
+  # A rolling update would ignore the disruption budget. The Job keelmq-setup evicts the outdated pods instead.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector: { matchLabels: { app: keelmq } }
   template:
-    metadata: { labels: { app: keelmq } }
+    metadata:
+      labels:
+        app: keelmq
+        app.kubernetes.io/name: keelmq
+        app.kubernetes.io/instance: keelmq
+        app.kubernetes.io/component: broker
+        app.kubernetes.io/version: "1.0.0"
     spec:
       # A broker serves its Remoting clients for up to 35 s, and transfers its groups, before it ends.
       terminationGracePeriodSeconds: 125
+      securityContext:
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
+      automountServiceAccountToken: false
+      enableServiceLinks: false
       # Each on a machine of its own, also while one is drained: the pod then waits for a free one.
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: { matchLabels: { app: keelmq } }
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      securityContext:
-        runAsNonRoot: true
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
       volumes:
         - { name: tmp, emptyDir: {} }
       containers:
         - name: keelmq
-          ports: [{ name: ops, containerPort: 8091 }]
+          ports:
+            - { name: ops, containerPort: 8091 }
           image: keelmq
           imagePullPolicy: IfNotPresent
-          securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
           # With ops.tls=on, each httpGet needs `scheme: HTTPS`.
-          startupProbe: { httpGet: { path: /health, port: ops }, periodSeconds: 2, failureThreshold: 300 }
+          startupProbe: { httpGet: { path: /health, port: ops }, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 300 }
           livenessProbe: { httpGet: { path: /health, port: ops }, timeoutSeconds: 5, failureThreshold: 6 }
-          readinessProbe: { httpGet: { path: /ready, port: ops }, periodSeconds: 2, timeoutSeconds: 2 }
+          # A pod returns with another IP address. The other servers must know it before an update or a drain stops the next pod.
+          readinessProbe: { httpGet: { path: /ready, port: ops }, initialDelaySeconds: 30, periodSeconds: 2, timeoutSeconds: 2 }
           resources:
             limits:
               memory: 2Gi
@@ -95,10 +194,11 @@ spec:
             - memory=1GiB
             - sdk.resolve.names=always
             - remoting.address=keelmq-remoting.$(NAMESPACE).svc:8081
+            - remoting.drain.direct=on
             - remoting.vip.port=on
             - name.servers=$(KEELMQ_ENDPOINTS)
             - client.listen=0.0.0.0:8081
-            - client.advertised=$(HOST):8081
+            - client.advertised=$(POD).$(NAMESPACE).svc:8081
             - raft.listen=0.0.0.0:10911
             - raft.advertised=$(HOST):10911
             - ops.listen=0.0.0.0:8091

@@ -8,7 +8,6 @@ global
     maxconn {{ int .Values.stableAddress.maxConnections }}
     # Clients never close their connections by themselves.
     hard-stop-after 5s
-    log stderr format short daemon notice
 
 # A pod returns with another IP address. While the DNS fails, the last addresses stay.
 resolvers cluster
@@ -18,7 +17,6 @@ resolvers cluster
     hold other 1d
 
 defaults
-    log global
     mode tcp
     option nolinger
     timeout client-fin 1s
@@ -32,7 +30,8 @@ defaults
     default-server inter 500ms fastinter 250ms fall 3 rise 2 on-marked-down shutdown-sessions
     default-server resolvers cluster init-addr libc,none
     {{- if .Values.tls.enabled }}
-    default-server check-ssl ca-file /run/keelmq/tls/ca.crt
+    # The interval also limits the handshake of a check.
+    default-server inter 1s check-ssl ca-file /run/keelmq/tls/ca.crt
     {{- end }}
 
 listen brokers

@@ -1,9 +1,21 @@
-{{- $name := printf "%s-ns" (include "keelmq.name" .) }}
-{{- $pods := dict "root" . "app" $name "own" .Values.nameServer }}
-{{- $settings := list "listen=0.0.0.0:9876" "ops.listen=0.0.0.0:9877" "sdk.resolve.names=always" -}}
+{{- $release := include "keelmq.name" . }}
+{{- $name := printf "%s-ns" $release }}
+{{- $pods := dict "root" . "component" "name-server" "app" $name "own" .Values.nameServer }}
+{{- $settings := list "listen=0.0.0.0:9876" "ops.listen=0.0.0.0:9877" "sdk.resolve.names=always" }}
+{{- if .Values.outside.enabled }}
+{{- $settings = append $settings "outer.listen=0.0.0.0:9886" }}
+{{- end -}}
+# The address of the applications. Several clients accept only one name, or resolve a list of names only once.
 apiVersion: v1
 kind: Service
-metadata: { name: {{ $name }} }
+{{ include "keelmq.metadata" (list (printf "%s-clients" $release) $pods) }}
+spec:
+  selector: { app: {{ $release }}-{{ ternary "stable" "ns" .Values.stableAddress.enabled }} }
+  ports: [{ name: name-servers, port: 9876 }]
+---
+apiVersion: v1
+kind: Service
+{{ include "keelmq.metadata" (list $name $pods) }}
 spec:
   clusterIP: None
   # Nodes have to find each other to become ready.
@@ -13,34 +25,38 @@ spec:
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: { name: {{ $name }} }
+{{ include "keelmq.metadata" (list $name $pods) }}
 spec:
   maxUnavailable: 1
   selector: { matchLabels: { app: {{ $name }} } }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: { name: {{ $name }} }
+{{ include "keelmq.metadata" (list $name $pods) }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.nameServer.replicas }}
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  # The Job {{ $release }}-setup evicts the outdated pods.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector: { matchLabels: { app: {{ $name }} } }
   template:
-    metadata: { labels: { app: {{ $name }} } }
+    {{- include "keelmq.podMetadata" $pods | nindent 4 }}
     spec:
       terminationGracePeriodSeconds: 90
-      {{- include "keelmq.placement" $pods | trim | nindent 6 }}
-      {{- include "keelmq.files" $pods | nindent 6 }}
-      containers:
+      {{- include "keelmq.serverPod" $pods | nindent 6 }}
         - name: keelmq
-          ports: [{ name: ops, containerPort: 9877 }]
-          {{- include "keelmq.container" $pods | nindent 10 }}
-          {{- if .Values.tls.enabled }}
-          env:
-            - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+          ports:
+            - { name: ops, containerPort: 9877 }
+            {{- if .Values.outside.enabled }}
+            - { name: outer-ns, containerPort: 9886 }
+            {{- end }}
+          {{- include "keelmq.lateConnections" . | nindent 10 }}
+          {{- include "keelmq.server" $pods | nindent 10 }}
+          {{- with .Values.nameServer.env }}
+          env: {{ toJson . }}
           {{- end }}
           args:
             - nameserver
             {{- include "keelmq.settings" (set $pods "settings" $settings) | trim | nindent 12 }}
+        {{- include "keelmq.renewals" $pods | nindent 8 }}

@@ -379,30 +379,51 @@ public final class SdkLoad implements AutoCloseable {
     var figures = new ArrayList<Json>();
     programs.forEach(
         (name, program) -> {
-          SdkVerdict verdict = program.verdict();
           var copies = new HashMap<>(stored.of(prefix(name)));
           if (name.endsWith(REMOTING_PYTHON)) {
             // Each of its attempts has a new id.
             copies.replaceAll((key, count) -> 1);
           }
-          verdict.broken(copies).forEach(text -> broken.add(name + ": " + text));
-          verdict
-              .notFound(copies)
-              .forEach(key -> broken.add(name + ": delivered and not in the log: " + key));
-          List<Call> failed =
-              mustSucceed.apply(name).stream()
-                  .flatMap(
-                      kind -> verdict.failuresOutside(outages.apply(name, kind), kind).stream())
-                  .toList();
-          if (!failed.isEmpty()) {
-            broken.add(
-                "%s: %d calls failed that must not fail, such as %s"
-                    .formatted(name, failed.size(), failed.get(0)));
-          }
-          figures.add(
-              verdict.json(name).put("retried_calls_failed_outside_outages", failed.size()));
+          Result its =
+              judge(
+                  name,
+                  program.verdict(),
+                  copies,
+                  mustSucceed.apply(name),
+                  kind -> outages.apply(name, kind));
+          broken.addAll(its.broken());
+          figures.addAll(its.figures());
         });
     return new Result(broken, figures);
+  }
+
+  /**
+   * Checks the history of one program.
+   *
+   * @param copies how often its topics have each body
+   */
+  static Result judge(
+      String name,
+      SdkVerdict verdict,
+      Map<String, Integer> copies,
+      List<String> mustSucceed,
+      Function<String, List<Outage>> outages) {
+    var broken = new ArrayList<String>();
+    verdict.broken(copies).forEach(text -> broken.add(name + ": " + text));
+    verdict
+        .notFound(copies)
+        .forEach(key -> broken.add(name + ": delivered and not in the log: " + key));
+    List<Call> failed =
+        mustSucceed.stream()
+            .flatMap(kind -> verdict.failuresOutside(outages.apply(kind), kind).stream())
+            .toList();
+    if (!failed.isEmpty()) {
+      broken.add(
+          "%s: %d calls failed that must not fail, such as %s"
+              .formatted(name, failed.size(), failed.get(0)));
+    }
+    Json figures = verdict.json(name).put("retried_calls_failed_outside_outages", failed.size());
+    return new Result(broken, List.of(figures));
   }
 
   @Override

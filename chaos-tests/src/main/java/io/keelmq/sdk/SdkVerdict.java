@@ -210,6 +210,10 @@ public final class SdkVerdict {
     return arrived.keySet().stream().filter(key -> !stored.containsKey(key)).sorted().toList();
   }
 
+  synchronized List<Call> failures() {
+    return failures.values().stream().flatMap(List::stream).toList();
+  }
+
   /** The failed calls of this kind that no outage explains. */
   synchronized List<Call> failuresOutside(List<Outage> outages, String kind) {
     return failures.getOrDefault(kind, List.of()).stream()

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the Helm chart renders. {@link ChartClusterTest} starts it. */
+/** What the Helm chart renders. {@link KubernetesTest} runs it. */
 @Tag("system")
 class ChartTest {
   @TempDir Path folder;
@@ -90,6 +90,71 @@ class ChartTest {
             .toArray(String[]::new));
   }
 
+  @Test
+  void everyKindOfPodTakesTheUsersValues() throws Exception {
+    String own =
+        """
+        { podLabels: { team: shop }, podAnnotations: { note: "a: b" }, priorityClassName: high,
+          env: [{ name: TZ, value: UTC }], volumes: [{ name: own, emptyDir: {} }],
+          volumeMounts: [{ name: own, mountPath: /own }], podSecurityContext: { runAsUser: 7 } }"""
+            .replace('\n', ' ');
+    Path values =
+        Files.writeString(
+            folder.resolve("values.yaml"),
+            "labels: { site: a }\nbroker: &own %s\nnameServer: *own\nstableAddress: *own\njobs: *own"
+                .formatted(own));
+
+    Manifests chart = Manifests.render(folder, "keelmq", Manifests.ALL_PARTS, "--values=" + values);
+
+    for (JsonElement workload :
+        List.of(
+            chart.one("StatefulSet", "keelmq"),
+            chart.one("StatefulSet", "keelmq-ns"),
+            chart.one("Deployment", "keelmq-stable"),
+            chart.one("Job", "keelmq-setup"),
+            chart.one("Job", "keelmq-restore"),
+            get(chart.one("CronJob", "keelmq-backup"), "spec.jobTemplate"))) {
+      JsonElement pod = get(workload, "spec.template");
+      assertEquals("shop", text(pod, "metadata.labels.team"));
+      assertEquals("a: b", text(pod, "metadata.annotations.note"));
+      assertEquals("high", text(pod, "spec.priorityClassName"));
+      assertJson("{runAsUser: 7}", get(pod, "spec.securityContext"));
+      assertHas(names(pod, "spec.volumes"), "own");
+      assertHas(names(container(workload), "volumeMounts"), "own");
+      assertHas(names(container(workload), "env"), "TZ");
+    }
+    chart.objects().forEach(each -> assertEquals("a", text(each, "metadata.labels.site")));
+  }
+
+  @Test
+  void theAlertsWatchTheJobOfTheMonitor() throws Exception {
+    Manifests chart = Manifests.render(folder, "shop", Manifests.ALL_PARTS);
+
+    JsonElement endpoint = list(chart.one("PodMonitor", "shop"), "spec.podMetricsEndpoints").get(0);
+    assertEquals("mq/shop", text(list(endpoint, "relabelings").get(0), "replacement"));
+    assertHas(
+        texts(chart.one("Certificate", "shop-2"), "spec.dnsNames"),
+        text(endpoint, "tlsConfig.serverName"));
+    JsonElement shipped = list(chart.one("PrometheusRule", "shop"), "spec.groups").get(0);
+    assertEquals("up{job=\"mq/shop\"} == 0", text(list(shipped, "rules").get(0), "expr"));
+    assertEquals(
+        Files.readString(Manifests.DEPLOY.resolve("monitoring/dashboard.json")),
+        get(chart.one("ConfigMap", "shop-dashboard"), "data")
+            .getAsJsonObject()
+            .get("keelmq.json")
+            .getAsString());
+  }
+
+  @Test
+  void theGroupsTakeTheBrokersInTurn() throws Exception {
+    Manifests chart =
+        Manifests.render(folder, "q", "--set=broker.replicas=4,broker.groups={g1,g2}");
+
+    List<JsonElement> variables = list(container(chart.one("Job", "q-setup")), "env");
+    assertJson("{name: ADDED, value: 'g1=q-3,q-0,q-1 g2=q-2,q-3,q-0'}", variables.get(2));
+    assertJson("{name: MEMBERS, value: 'q-0,q-1,q-2'}", variables.get(3));
+  }
+
   @ParameterizedTest
   @CsvSource({
     "keelmq, tls.enable=true, 'enable'",
@@ -98,6 +163,14 @@ class ChartTest {
     "keelmq, broker.memory=1G, /broker/memory",
     "keelmq, broker.settings.node=n1, remove node from settings",
     "keelmq, tls.issuer.name=ca, set tls.enabled=true",
+    "keelmq, broker.podLabels.app=shop, /broker/podLabels/app",
+    "keelmq, broker.priorityClass=high, 'priorityClass'",
+    "keelmq, definitions[0].secret=anchor, /definitions/0/secret",
+    "keelmq, users.applications=shop, set users.enabled=true",
+    "keelmq, outside.enabled=true, needs outside.host",
+    "keelmq, 'users.enabled=true,monitoring.enabled=true', set monitoring.secret",
+    "keelmq, 'restore.claim=backups,broker.replicas=4', set broker.replicas",
+    "keelmq, backup.keep=0, /backup/keep",
     "1mq, zones.enabled=false, must begin with a letter"
   })
   void aBadValueGetsAnErrorThatNamesIt(String release, String value, String expected) {
@@ -107,6 +180,10 @@ class ChartTest {
             .getMessage();
 
     assertTrue(error.contains(expected), error);
+  }
+
+  private static List<String> names(JsonElement object, String path) {
+    return list(object, path).stream().map(entry -> text(entry, "name")).toList();
   }
 
   private static void assertJson(String expected, JsonElement found) {

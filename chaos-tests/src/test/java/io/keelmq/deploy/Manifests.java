@@ -18,7 +18,7 @@ record Manifests(List<JsonElement> objects) {
   static final Path DEPLOY = Path.of("../scripts/distribution/src/deploy");
   static final String NAMESPACE = "mq";
 
-  /** The option of Helm that switches on users, TLS, zones and the stable address. */
+  /** The option of Helm that switches on every part of the chart. */
   static final String ALL_PARTS = "--values=../.ci/lint/helm-values.yaml";
 
   /** The output of the chart. */
@@ -33,14 +33,6 @@ record Manifests(List<JsonElement> objects) {
         folder,
         Files.readString(DEPLOY.resolve("kubernetes/brokers.yaml"))
             + Files.readString(DEPLOY.resolve("kubernetes/nameservers.yaml")));
-  }
-
-  static Manifests read(Path file) throws IOException {
-    return new Manifests(JsonParser.parseString(Files.readString(file)).getAsJsonArray().asList());
-  }
-
-  void write(Path file) throws IOException {
-    Files.writeString(file, objects.toString());
   }
 
   List<JsonElement> all(String kind) {
@@ -79,7 +71,7 @@ record Manifests(List<JsonElement> objects) {
     return list(object, path).stream().map(JsonElement::getAsString).toList();
   }
 
-  /** The only container of a StatefulSet or Deployment. */
+  /** The first container of a StatefulSet, Deployment or Job. */
   static JsonElement container(JsonElement workload) {
     return list(workload, "spec.template.spec.containers").get(0);
   }
@@ -110,6 +102,7 @@ record Manifests(List<JsonElement> objects) {
     // Helm would warn of the permissions of the user's own file.
     command.add("--kubeconfig=" + chart.resolve("none"));
     command.addAll(List.of(options));
-    return SystemCommand.output(command);
+    // Helm also warns of the checkout's link to the alerts.
+    return SystemCommand.output(command).replaceAll("(?m)^.*found symbolic link.*\n", "");
   }
 }

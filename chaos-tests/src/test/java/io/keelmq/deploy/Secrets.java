@@ -1,70 +1,69 @@
 package io.keelmq.deploy;
 
-import static io.keelmq.deploy.Manifests.text;
-import static io.keelmq.deploy.Manifests.texts;
-
-import com.google.gson.JsonElement;
-import io.keelmq.local.SystemCommand;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
-/** Fills the Secrets that the chart expects, in place of the operator and cert-manager. */
-final class Secrets {
+/** Creates the Secrets that the chart expects, as an operator does. Its files are in a folder. */
+record Secrets(Commands kubectl, Path folder) {
 
-  private static final String SCRIPT_OF_USERS =
-      """
-      openssl rand -hex 24 > cluster.secret
-      echo "cluster=$(cat cluster.secret)" > users
-      openssl rand -hex 32 > users.key
-      """;
+  static final String APPLICATION = "shop";
 
-  private static final String SCRIPT_OF_AUTHORITY =
-      "openssl req -x509 -newkey rsa:2048 -nodes -days 90 -subj /CN=ca -keyout ca.key -out ca.crt";
+  /** It has the characters that JSON escapes. */
+  static final String APPLICATION_SECRET = "two\"anchors\\and-a-sextant";
 
-  /** Takes the authority's folder and the common name. */
-  private static final String SCRIPT_OF_CERTIFICATE =
-      """
-      cp "$1/ca.crt" .
-      openssl req -new -newkey rsa:2048 -nodes -subj "/CN=$2" -keyout tls.key |
-        openssl x509 -req -CA ca.crt -CAkey "$1/ca.key" -CAcreateserial -days 90 -extfile extensions -out tls.crt
-      """;
+  private static final Pattern CERTIFICATE = Pattern.compile("(?m)^# +(\\S+)-tls (URI:\\S+)$");
+  private static final String NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes";
 
-  private Secrets() {}
-
-  static void createUsers(Path secret) {
-    shell(secret, SCRIPT_OF_USERS);
+  void createUsers() {
+    shell(
+        """
+        openssl rand -hex 24 > cluster.secret
+        echo "cluster=$(cat cluster.secret)" > users
+        openssl rand -hex 32 > users.key
+        """);
+    create("keelmq-users", "users", "users.key", "cluster.secret");
+    kubectl.run(
+        "create secret generic applications --from-literal",
+        APPLICATION + "=" + APPLICATION_SECRET);
   }
 
-  /** Issues exactly what each Certificate asks for, and returns the authority's certificate. */
-  static Path issueCertificates(Path folder, Manifests manifests, Volumes volumes)
-      throws IOException {
-    shell(folder, SCRIPT_OF_AUTHORITY);
-    for (JsonElement certificate : manifests.all("Certificate")) {
-      Path secret = volumes.secret(text(certificate, "spec.secretName"));
-      Files.writeString(secret.resolve("extensions"), extensions(certificate));
-      shell(secret, SCRIPT_OF_CERTIFICATE, folder.toString(), text(certificate, "spec.commonName"));
+  void createAuthority() {
+    shell("openssl req -x509 " + NEW_KEY + " -days 90 -subj /CN=ca -keyout ca.key -out ca.crt");
+  }
+
+  /**
+   * Issues exactly the certificates that the chart lists, in place of earlier ones.
+   *
+   * @param list the output of its template
+   * @param pods a pattern for their names
+   */
+  void issueCertificates(String list, String pods) {
+    for (MatchResult wanted : CERTIFICATE.matcher(list).results().toList()) {
+      if (wanted.group(1).matches(pods)) {
+        shell(
+            """
+            printf 'subjectAltName=%s\\nextendedKeyUsage=serverAuth,clientAuth\\n' > extensions
+            openssl req -new %s -subj /CN=%s -keyout tls.key |
+              openssl x509 -req -CA ca.crt -CAkey ca.key -CAcreateserial -days 90 -extfile extensions -out tls.crt
+            """
+                .formatted(wanted.group(2), NEW_KEY, wanted.group(1)));
+        kubectl.run("delete secret --ignore-not-found " + wanted.group(1) + "-tls");
+        create(wanted.group(1) + "-tls", "tls.crt", "tls.key", "ca.crt");
+      }
     }
-    return folder.resolve("ca.crt");
   }
 
-  private static String extensions(JsonElement certificate) {
-    return "subjectAltName=URI:%s,DNS:%s\nextendedKeyUsage=%s\n"
-        .formatted(
-            String.join(",URI:", texts(certificate, "spec.uris")),
-            String.join(",DNS:", texts(certificate, "spec.dnsNames")),
-            texts(certificate, "spec.usages").stream()
-                .filter(usage -> usage.endsWith(" auth"))
-                .map(usage -> usage.replace(" auth", "Auth"))
-                .collect(Collectors.joining(",")));
+  private void create(String name, String... files) {
+    kubectl.run(
+        "create secret generic " + name,
+        List.of(files).stream()
+            .map(file -> "--from-file=" + folder.resolve(file))
+            .toArray(String[]::new));
   }
 
-  private static void shell(Path folder, String script, String... arguments) {
-    var command = new ArrayList<>(List.of("sh", "-ec", "cd \"$0\"\n" + script, folder.toString()));
-    command.addAll(List.of(arguments));
-    SystemCommand.output(command);
+  private void shell(String script) {
+    Commands.of("sh").run("-ec", "cd \"$0\"\n" + script, folder.toString());
   }
 }

@@ -1,0 +1,14 @@
+{{- if .Values.backup.claim }}
+{{- $name := printf "%s-backup" (include "keelmq.name" .) }}
+{{- $folders := dict "/backups" (dict "persistentVolumeClaim" (dict "claimName" .Values.backup.claim)) }}
+{{- $job := dict "root" . "component" "backup" "app" $name "own" .Values.jobs "env" (dict "KEEP" (int .Values.backup.keep)) "folders" $folders -}}
+apiVersion: batch/v1
+kind: CronJob
+{{ include "keelmq.metadata" (list $name $job) }}
+spec:
+  schedule: {{ quote .Values.backup.schedule }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      {{- include "keelmq.job" $job | nindent 6 }}
+{{- end }}
