@@ -2,7 +2,10 @@ package io.keelmq.broker;
 
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.v1.ArchiveStatus;
 import io.keelmq.v1.ReplicaPlan;
+import io.keelmq.v1.VerifyArchiveRequest;
+import io.keelmq.v1.VerifyArchiveResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -188,6 +191,19 @@ public interface ReplicaControl {
   CompletableFuture<SnapshotCopy> lendSnapshot();
 
   SnapshotStatus snapshotStatus();
+
+  /** Empty if the broker has no archive and the group has no objects. May read rows. */
+  default Optional<ArchiveStatus> archiveStatus() {
+    return Optional.empty();
+  }
+
+  /**
+   * Reads the next objects of the archive, and compares them with the rows. Fails with {@link
+   * Refused} if the store does not answer.
+   */
+  default CompletableFuture<VerifyArchiveResponse> verifyArchive(VerifyArchiveRequest request) {
+    return CompletableFuture.completedFuture(VerifyArchiveResponse.getDefaultInstance());
+  }
 
   RowEvidence rowEvidence();
 

@@ -118,6 +118,8 @@ import io.keelmq.v1.TransferLeadershipRequest;
 import io.keelmq.v1.TransferLeadershipResponse;
 import io.keelmq.v1.UnsubscribeRequest;
 import io.keelmq.v1.UnsubscribeResponse;
+import io.keelmq.v1.VerifyArchiveRequest;
+import io.keelmq.v1.VerifyArchiveResponse;
 import io.keelmq.v1.WithdrawMessageRequest;
 import io.keelmq.v1.WithdrawMessageResponse;
 import io.keelmq.v1.log.BindNamespace;
@@ -646,6 +648,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
       TakeSnapshotRequest request, StreamObserver<TakeSnapshotResponse> caller) {
     Observers.calm(caller);
     replicaCalls.takeSnapshot(caller);
+  }
+
+  @Override
+  public void verifyArchive(
+      VerifyArchiveRequest request, StreamObserver<VerifyArchiveResponse> caller) {
+    Observers.calm(caller);
+    replicaCalls.verifyArchive(request, caller);
   }
 
   @Override

@@ -64,6 +64,7 @@ public record OwnStatus(ReportedIdentity identity, Replica replica, ReplicaContr
         .setSnapshotBytes(snapshot.bytes())
         .setSnapshotInstalling(snapshot.installing())
         .setSnapshotSending(snapshot.sending());
+    control.archiveStatus().ifPresent(answer::setArchive);
     Set<DiskTrouble> troubles = control.diskTroubles();
     answer.setNotStanding(
         troubles.contains(DiskTrouble.NOT_STANDING) || troubles.contains(DiskTrouble.ON_PROBATION));

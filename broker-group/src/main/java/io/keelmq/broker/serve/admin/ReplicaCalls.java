@@ -8,12 +8,16 @@ import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.serve.rpc.LeaderCall;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.common.Observers;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.ReplicaPlan;
 import io.keelmq.v1.TakeSnapshotResponse;
 import io.keelmq.v1.TransferLeadershipResponse;
+import io.keelmq.v1.VerifyArchiveRequest;
+import io.keelmq.v1.VerifyArchiveResponse;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /** Calls that concern only the replica that receives them. Stateless except for its ports. */
@@ -74,27 +78,38 @@ final class ReplicaCalls {
     control.leave(DivergedStateException.byOperator(source));
   }
 
-  /** Answers when the snapshot is published or has failed. Does not block a thread meanwhile. */
+  /** Answers when the snapshot is published or has failed. */
   void takeSnapshot(StreamObserver<TakeSnapshotResponse> caller) {
-    control
-        .snapshotNow()
-        .whenComplete(
-            (taken, failure) ->
-                context.call(
-                    () -> {
-                      if (failure != null) {
-                        caller.onError(context.refuse(refusal(failure)));
-                        return;
-                      }
-                      caller.onNext(
-                          TakeSnapshotResponse.newBuilder()
-                              .setIndex(taken.index())
-                              .setBytes(taken.bytes())
-                              .setMillis(taken.millis())
-                              .build());
-                      caller.onCompleted();
-                    },
-                    why -> caller.onError(context.refuse(why))));
+    answer(
+        control
+            .snapshotNow()
+            .thenApply(
+                taken ->
+                    TakeSnapshotResponse.newBuilder()
+                        .setIndex(taken.index())
+                        .setBytes(taken.bytes())
+                        .setMillis(taken.millis())
+                        .build()),
+        caller);
+  }
+
+  void verifyArchive(VerifyArchiveRequest request, StreamObserver<VerifyArchiveResponse> caller) {
+    answer(control.verifyArchive(request), caller);
+  }
+
+  /** Blocks no thread until the result is there. */
+  private <R> void answer(CompletableFuture<R> result, StreamObserver<R> caller) {
+    result.whenComplete(
+        (response, failure) ->
+            context.call(
+                () -> {
+                  if (failure == null) {
+                    Observers.respond(caller, response);
+                  } else {
+                    caller.onError(context.refuse(refusal(failure)));
+                  }
+                },
+                why -> caller.onError(context.refuse(why))));
   }
 
   /** Converts the failure of one of the replica's futures to an error. */

@@ -50,6 +50,7 @@ final class BrokerGroupDispatch {
           AdminGrpc.getStartReplicaMethod().getFullMethodName(),
           AdminGrpc.getRebuildReplicaMethod().getFullMethodName(),
           AdminGrpc.getTakeSnapshotMethod().getFullMethodName(),
+          AdminGrpc.getVerifyArchiveMethod().getFullMethodName(),
           AdminGrpc.getCopySnapshotMethod().getFullMethodName());
 
   private final String first;

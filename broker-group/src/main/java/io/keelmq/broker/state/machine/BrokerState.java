@@ -36,6 +36,7 @@ import io.keelmq.broker.state.offsets.MemberFilters;
 import io.keelmq.broker.state.offsets.OffsetWithdrawals;
 import io.keelmq.broker.state.offsets.QueueLocks;
 import io.keelmq.broker.state.offsets.Retries;
+import io.keelmq.broker.state.rows.ArchiveRows;
 import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
@@ -400,6 +401,7 @@ public final class BrokerState {
       case SEEK_OFFSETS -> seek(entry, command.getSeekOffsets());
       case RELOCATE_BODIES ->
           relocations.apply(entry, command.getRelocateBodies(), placed.bodyPositions());
+      case CHANGE_ARCHIVE -> ArchiveRows.change(tables, entry, command.getChangeArchive());
       case TRIM_QUEUES -> trim(entry, command.getTrimQueues());
       case RECORD_MEMBERS,
           JOIN_REPLICA,

@@ -67,6 +67,7 @@ public final class CommandLevels {
       case FOLLOW_CLOCKS, CONFIRM_TIME -> Feature.TIME_JUMPS.level();
       case SET_MEMBER_FILTERS, HAND_OVER -> Feature.HAND_OVERS.level();
       case WITHDRAW_MESSAGE -> Feature.WITHDRAWN_MESSAGES.level();
+      case CHANGE_ARCHIVE -> Feature.ARCHIVE.level();
       case BIND_NAMESPACE -> Feature.NAMESPACE_BINDINGS.level();
 
       // The level of the other commands depends on their content.

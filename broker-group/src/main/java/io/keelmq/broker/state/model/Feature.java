@@ -184,7 +184,9 @@ public enum Feature {
   /** An operator parks or skips one message for one consumer group. */
   WITHDRAWN_MESSAGES(7),
   /** A lease group can prefer its consumers with a filter to those without one. */
-  CANARY_GROUPS(7);
+  CANARY_GROUPS(7),
+  /** The bodies of old messages are in an object store, and the rows list its objects. */
+  ARCHIVE(7);
 
   private final int level;
 

@@ -2,6 +2,7 @@ package io.keelmq.broker.state.model;
 
 import io.keelmq.v1.log.AdoptMessageIds;
 import io.keelmq.v1.log.AdvanceTime;
+import io.keelmq.v1.log.ChangeArchive;
 import io.keelmq.v1.log.GrantLeases;
 import io.keelmq.v1.log.HandOver;
 import io.keelmq.v1.log.HeardChecks;
@@ -308,6 +309,11 @@ public final class Limits {
 
   /** The maximum number of queues in one {@link TrimQueues}. */
   public static final int MAX_TRIMS = 256;
+
+  /** The maximum number of objects that one {@link ChangeArchive} retires and forgets. */
+  public static final int MAX_CHANGED_OBJECTS = 256;
+
+  public static final int MAX_OBJECT_NAME_CHARS = 512;
 
   /** The maximum number of rows that one command reads or changes when it deletes old rows. */
   public static final int SWEEP_ROWS = 400;

@@ -14,9 +14,12 @@ import java.util.Arrays;
  *            N                                the next id of a topic or consumer group
  *            V                                log index of the last change of topics
  *            L                                feature level, version that raised it, log index
- * T                                timeline: how log time relates to the clocks
+ *            T                                timeline: how log time relates to the clocks
  *            C name                           a counter
  *            M name                           a limit that an operator has set
+ *            B                                the archive: its version, and the index at which it ends
+ *            O end index                      an object of the archive
+ *            R name                           a retired object: its size, and since when
  * CATALOG    T topic name                     topic
  *            t topic id                       topic name
  *            Q topic id, queue                first offset, end offset, last run
@@ -135,6 +138,21 @@ public final class Keys {
   }
 
   private Keys() {}
+
+  public static byte[] archive() {
+    return new byte[] {'B'};
+  }
+
+  /**
+   * @param toIndex the first entry after its range
+   */
+  public static byte[] archivedObject(long toIndex) {
+    return new RowWriter(9).int8('O').int64(toIndex).done();
+  }
+
+  public static byte[] retiredObject(String name) {
+    return new RowWriter(3 + name.length()).int8('R').text(name).done();
+  }
 
   public static byte[] digest(long index) {
     return new RowWriter(9).int8('D').int64(index).done();

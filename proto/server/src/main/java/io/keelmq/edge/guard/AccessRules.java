@@ -273,6 +273,7 @@ public final class AccessRules {
         CHANGES_CLUSTER,
         AdminGrpc.getTransferLeadershipMethod(),
         AdminGrpc.getTakeSnapshotMethod(),
+        AdminGrpc.getVerifyArchiveMethod(),
         AdminGrpc.getSetLimitMethod(),
         AdminGrpc.getDrainBrokerGroupMethod());
     add(SUPER_QUERY, AdminGrpc.getListAccessMethod());
