@@ -41,4 +41,18 @@ public interface MessageLog {
   default Optional<ByteBuffer> stored(StoredRun run) {
     return entry(run.logIndex()).map(run::storedIn);
   }
+
+  /**
+   * Whether an entry has left the local log for the archive. {@link #entry} is absent then. Its runs
+   * are absent until they are fetched: a read starts that, and never waits for it. A fetch can take
+   * any time, so the caller must try again for as long as a row has the run.
+   */
+  default boolean isArchived(long index) {
+    return false;
+  }
+
+  /** Why the last fetch of an archived entry has failed; empty if it has not. */
+  default Optional<String> archiveFailure(long index) {
+    return Optional.empty();
+  }
 }

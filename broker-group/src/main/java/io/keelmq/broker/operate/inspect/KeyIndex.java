@@ -79,8 +79,14 @@ final class KeyIndex {
   }
 
   /** False if no message of a complete block has this key or id. Builds a missing filter. */
-  boolean mayContain(QueueId queue, long block, ByteBuffer name) throws RunRecords.NotReadable {
-    Optional<BitSet> filter = filter(queue, block, MAX_BYTES_IN_SEARCH);
+  boolean mayContain(QueueId queue, long block, ByteBuffer name, RunRecords records) {
+    Optional<BitSet> filter;
+    try {
+      filter = filter(queue, block, MAX_BYTES_IN_SEARCH, records);
+    } catch (RunRecords.NotReadable e) {
+      // The search reads the block in steps.
+      return true;
+    }
     long hash = hash(name);
     return filter.isEmpty()
         || IntStream.range(0, BITS_PER_NAME).allMatch(i -> filter.get().get(bit(hash, i)));
@@ -105,11 +111,19 @@ final class KeyIndex {
       round.remove(queue);
       if (block.isPresent()) {
         round.add(queue);
-        filter(queue, block.getAsLong(), Long.MAX_VALUE);
+        if (!isArchived(state, queue, block.getAsLong())) {
+          filter(queue, block.getAsLong(), Long.MAX_VALUE, new RunRecords(replica.log()));
+        }
         reached(queue, block.getAsLong() + 1);
       }
     }
     return !topics.isEmpty() || !round.isEmpty();
+  }
+
+  /** A new replica must not download the whole archive, so only a search indexes such a block. */
+  private boolean isArchived(StateView state, QueueId queue, long block) {
+    return state.runs(queue.topicId(), queue.queue(), block * BLOCK_MESSAGES, 1).stream()
+        .anyMatch(run -> replica.log().isArchived(run.logIndex()));
   }
 
   private void findChangedTopics(StateView state) {
@@ -173,7 +187,7 @@ final class KeyIndex {
   }
 
   /** Empty if it is missing, and the block has more than {@code maxBytes}. */
-  private Optional<BitSet> filter(QueueId queue, long block, long maxBytes)
+  private Optional<BitSet> filter(QueueId queue, long block, long maxBytes, RunRecords records)
       throws RunRecords.NotReadable {
     String file = queue.fileName() + "-" + block / BLOCKS_PER_FILE;
     long position = block % BLOCKS_PER_FILE * (BlockFolder.HEADER_BYTES + FILTER_BITS / 8);
@@ -190,12 +204,12 @@ final class KeyIndex {
     if (runs.stream().mapToLong(StoredRun::bytes).sum() > maxBytes) {
       return Optional.empty();
     }
-    BitSet filter = build(runs, block * BLOCK_MESSAGES);
+    BitSet filter = build(runs, block * BLOCK_MESSAGES, records);
     files.write(file, position, Arrays.copyOf(filter.toByteArray(), FILTER_BITS / 8));
     return Optional.of(filter);
   }
 
-  private BitSet build(List<StoredRun> runs, long firstOffset) throws RunRecords.NotReadable {
+  private static BitSet build(List<StoredRun> runs, long firstOffset, RunRecords records) throws RunRecords.NotReadable {
     var filter = new BitSet(FILTER_BITS);
     Consumer<ByteBuffer> add =
         name -> {
@@ -204,7 +218,6 @@ final class KeyIndex {
             filter.set(bit(hash, i));
           }
         };
-    var records = new RunRecords(replica.log());
     for (StoredRun run : runs) {
       long from = Math.max(firstOffset, run.firstOffset());
       long to = Math.min(firstOffset + BLOCK_MESSAGES, RecordSource.endOf(run));

@@ -1,4 +1,5 @@
 package io.keelmq.broker.operate.inspect;
+import java.time.Duration;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -93,7 +94,7 @@ final class MessageSearch {
     this.terms = new SearchTerms(request);
     this.max = request.getMax() == 0 ? DEFAULT_MAX : request.getMax();
     this.index = terms.name().hasRemaining() && !request.getBackward() ? index : Optional.empty();
-    this.records = new RunRecords(context.replica().log());
+    this.records = new RunRecords(context.replica().log(), this::waitsForArchive);
   }
 
   static Optional<RpcError> check(FindMessagesRequest request) {
@@ -127,7 +128,14 @@ final class MessageSearch {
       return answer.setComplete(searchPending()).setRemaining(0).build();
     }
     topic.readableQueues().stream().filter(this::isWanted).forEach(this::bound);
-    answer.setComplete(request.getBackward() ? searchBackward() : searchForward());
+    try {
+      answer.setComplete(request.getBackward() ? searchBackward() : searchForward());
+    } catch (RunRecords.NotReadable e) {
+      // The next call continues at that message.
+      if (answer.getRead() + answer.getRuledOut() == 0) {
+        throw e;
+      }
+    }
     answer.getPositionBuilder().putAllOffsets(request.getBackward() ? ends : offsets);
     return answer
         .setRemaining(
@@ -135,6 +143,14 @@ final class MessageSearch {
                 .mapToLong(queue -> Math.max(0, ends.get(queue) - offsets.get(queue)))
                 .sum())
         .build();
+  }
+
+  private boolean waitsForArchive(long millis) {
+    if (isLate.getAsBoolean()) {
+      return false;
+    }
+    context.port().scheduler().sleep(Duration.ofMillis(millis));
+    return true;
   }
 
   private boolean searchForward() throws RunRecords.NotReadable {
@@ -206,6 +222,7 @@ final class MessageSearch {
       long offset = matches.pop();
       records.seek(next.run(), offset);
       add(found(records.next(), next, offset));
+      ends.put(queue, offset);
     }
     ends.put(queue, matches.isEmpty() ? from : matches.getFirst() + 1);
     answer.setRead(answer.getRead() + end - ends.get(queue));
@@ -276,7 +293,7 @@ final class MessageSearch {
         || matchingBlocks.getOrDefault(queue, -1L) == block) {
       return false;
     }
-    if (index.get().mayContain(new KeyIndex.QueueId(topic.id(), queue), block, terms.name())) {
+    if (index.get().mayContain(new KeyIndex.QueueId(topic.id(), queue), block, terms.name(), records)) {
       matchingBlocks.put(queue, block);
       return false;
     }

@@ -58,7 +58,7 @@ final class StoreTimes {
     return found.getBatchesList().stream()
         .mapToLong(ReadBatch::getStoreTimeMillis)
         .findFirst()
-        .orElse(0);
+        .orElse(found.getAwaitedStoreTimeMillis());
   }
 
   private Optional<ServerContext> home(String topic, int queue) {

@@ -1,4 +1,5 @@
 package io.keelmq.broker.serve.admin;
+import io.keelmq.broker.serve.read.RecordSource;
 
 import io.keelmq.broker.serve.read.ReadStarts;
 import io.keelmq.broker.serve.read.RunRecords;
@@ -93,7 +94,8 @@ record QueueCleaning(ServerContext context) {
             end = Math.min(end, state.offsetAt(topic.id(), queue, request.getNewestMillis() + 1));
           }
           long from = Math.min(end, Math.max(request.getFromOffset(), bounds.firstOffset()));
-          int count = (int) Math.min(end - from, Limits.MAX_FINISHED_AT_ONCE);
+          int most = (int) Math.min(end - from, Limits.MAX_FINISHED_AT_ONCE);
+          int count = readable(state, topic, request, from, most);
           long next = from + count < end ? from + count : request.getToOffset();
           OffsetSet letters =
               count == 0
@@ -127,18 +129,34 @@ record QueueCleaning(ServerContext context) {
         .between(state.bounds(topic.id(), queue).firstOffset(), Long.MAX_VALUE);
   }
 
+  /** How many letters one call takes. It ends before a later one that the archive has to fetch. */
+  private int readable(StateView state, Topic topic, FinishDeadLettersRequest request, long from, int most) {
+    if (most == 0 || !readsRecords(state, request)) {
+      return most;
+    }
+    OffsetSet all = OffsetSet.range(from, most);
+    return new RecordSource(context.replica().log())
+        .firstAwaited(all, RecordSource.runs(state, topic.id(), request.getQueue(), all))
+        .map(run -> (int) Math.max(1, run.firstOffset() - from))
+        .orElse(most);
+  }
+
   /** The state machine reads no records, and a FIFO group needs their message groups. */
+  private static boolean readsRecords(StateView state, FinishDeadLettersRequest request) {
+    return request.getRedeliver()
+        && state
+            .consumerGroup(request.getConsumerGroup())
+            .filter(group -> group.settings().fifo())
+            .isPresent();
+  }
+
   private List<Candidates> byMessageGroup(
       StateView state, Topic topic, FinishDeadLettersRequest request, OffsetSet letters)
       throws RunRecords.NotReadable {
     if (letters.isEmpty()) {
       return List.of();
     }
-    if (!request.getRedeliver()
-        || state
-            .consumerGroup(request.getConsumerGroup())
-            .filter(group -> group.settings().fifo())
-            .isEmpty()) {
+    if (!readsRecords(state, request)) {
       return List.of(Commands.candidates(0, letters));
     }
     Map<Long, OffsetSet> byHash = new LinkedHashMap<>();

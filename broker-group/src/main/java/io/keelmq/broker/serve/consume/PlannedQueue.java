@@ -485,7 +485,12 @@ final class PlannedQueue {
       if (planned) {
         batches.reserve(batch);
       }
-      if (!planned && missingEntry.isPresent()) {
+      if (!planned && missingEntry.filter(in.records()::cannotFetch).isPresent()) {
+        // The recent messages of the queue do not wait for the archive.
+        missingEntry = Optional.empty();
+        batches.reserve(batch);
+        passedOver.add(batch.id());
+      } else if (!planned && missingEntry.isPresent()) {
         batches.putBack(batch);
       } else if (planned && !trimmed.isEmpty() && !unclaimed) {
         // These were delivered earlier and released, or left to this filter.
@@ -504,6 +509,11 @@ final class PlannedQueue {
     OffsetSet wanted = live.lowest(draft.messagesLeft());
     List<StoredRun> its = RecordSource.runs(in.state(), in.topicId(), queue, wanted);
     GrantDraft.Fit fit = draft.fit(wanted, its);
+    Optional<StoredRun> awaited = in.records().firstAwaited(wanted.lowest(fit.messages()), its);
+    if (awaited.isPresent()) {
+      missingEntry = Optional.of(awaited.get().logIndex());
+      fit = draft.fit(wanted.between(0, awaited.get().firstOffset()), its);
+    }
     OffsetSet taken = wanted.lowest(fit.messages());
     if (taken.isEmpty() && gone.isEmpty()) {
       return false;
@@ -640,6 +650,12 @@ final class PlannedQueue {
     while (draft.hasCapacity() && next - from < Limits.MAX_GRANT_SPAN) {
       Optional<StoredRun> run = runAtNext(in, bounds);
       if (run.isEmpty()) {
+        return;
+      }
+      if (!in.records().isAtHand(run.get())) {
+        // A lease that expired during the fetch would use up an attempt.
+        missingEntry = Optional.of(run.get().logIndex());
+        runs.clear();
         return;
       }
       long each = GrantDraft.bytesEach(run.get());

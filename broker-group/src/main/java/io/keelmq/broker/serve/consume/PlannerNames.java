@@ -37,6 +37,11 @@ final class PlannerNames implements PlanSource {
    */
   private static final long EMPTY_PAUSE_MILLIS = 10;
 
+  /** The pauses of a name whose next message is being fetched from the archive. */
+  private static final long FETCH_MILLIS = 20;
+
+  private static final long FAILED_FETCH_MILLIS = 1_000;
+
   /** A client that has not waited for this long is forgotten until it waits again. */
   private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -68,6 +73,7 @@ final class PlannerNames implements PlanSource {
   private final Suspects suspects;
   private final PlannerInbox mail;
   private final StateView state;
+  private final RecordSource records;
   private final LiteView lite;
   private final Map<String, Client> clients = new LinkedHashMap<>();
 
@@ -87,6 +93,7 @@ final class PlannerNames implements PlanSource {
       ServerContext context, DeliveryPlanners.Key key, Suspects suspects, PlannerInbox mail) {
     this.context = context;
     this.key = key;
+    this.records = new RecordSource(context.replica().log());
     this.suspects = suspects;
     this.mail = mail;
     this.state = context.replica().state().caching();
@@ -209,6 +216,16 @@ final class PlannerNames implements PlanSource {
     List<StoredRun> runs = RecordSource.runs(state, key.topicId(), Topic.LITE_QUEUE, offsets);
     GrantDraft.Fit fit = draft.fit(offsets, runs);
     OffsetSet taken = fit.messages() == 0 ? offsets : offsets.lowest(fit.messages());
+    Optional<StoredRun> awaited = records.firstAwaited(taken, runs);
+    if (awaited.isPresent()) {
+      taken = taken.between(0, awaited.get().firstOffset());
+      fit = draft.fit(taken, runs);
+      if (taken.isEmpty()) {
+        boolean fails = records.cannotFetch(awaited.get().logIndex());
+        mail.later(fails ? FAILED_FETCH_MILLIS : FETCH_MILLIS, () -> activate(name));
+        return;
+      }
+    }
     draft.addOfName(
         Commands.candidates(next.getMessageGroupHash(), taken), times, fit.bytes(), runs);
     planned.put(next.getMessageGroupHash(), name);

@@ -1,4 +1,5 @@
 package io.keelmq.broker.serve.consume;
+import io.keelmq.broker.serve.read.ArchiveWait;
 
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.LeaseId;
@@ -205,10 +206,10 @@ final class PlannerQueues implements PlanSource {
     if (!queue.hasMore()) {
       active.clear(queue.queue());
     }
-    queue
-        .missingEntry()
-        .ifPresentOrElse(
-            entry -> missing(queue, active, entry), () -> entryTries[queue.queue()] = 0);
+    if (plan.isPresent() || queue.missingEntry().isEmpty()) {
+      entryTries[queue.queue()] = 0;
+    }
+    queue.missingEntry().ifPresent(entry -> missing(queue, active, entry));
     reportPaused(queue);
     if (queue.awaitsUnordered()) {
       searchAgain(queue.queue(), UNORDERED_MILLIS);
@@ -314,6 +315,10 @@ final class PlannerQueues implements PlanSource {
   private void missing(PlannedQueue queue, BitSet active, long entry) {
     int number = queue.queue();
     active.clear(number);
+    if (context.replica().log().isArchived(entry)) {
+      awaitArchive(number, entry);
+      return;
+    }
     if (++entryTries[number] <= MAX_ENTRY_TRIES) {
       activateLater(number, ENTRY_RETRY_MILLIS);
       return;
@@ -324,6 +329,18 @@ final class PlannerQueues implements PlanSource {
       broadcast(number, why + ": it is tried again every second");
     }
     activateLater(number, LOST_ENTRY_MILLIS);
+  }
+
+  private void awaitArchive(int queue, long entry) {
+    if (entryTries[queue] <= MAX_ENTRY_TRIES) {
+      Optional<String> failure = context.replica().log().archiveFailure(entry);
+      failure.ifPresent(why -> broadcast(queue, "its next message is in the archive: " + why));
+      entryTries[queue] =
+          failure.isPresent()
+              ? MAX_ENTRY_TRIES + 1
+              : Math.min(MAX_ENTRY_TRIES, entryTries[queue] + 1);
+    }
+    searchAgain(queue, ArchiveWait.pauseMillis(entryTries[queue]));
   }
 
   private void reportPaused(PlannedQueue queue) {

@@ -249,6 +249,7 @@ final class QueueFetch {
           response.addBatches(batch);
         }
       }
+      scan.awaited().ifPresent(run -> response.setAwaitedStoreTimeMillis(run.timeMillis()));
       response.setNextOffset(scan.nextOffset()).addAllWantedByOthers(scan.wantedByOthers());
     }
     if (!request.getConsumerGroup().isEmpty()) {

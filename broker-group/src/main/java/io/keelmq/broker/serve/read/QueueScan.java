@@ -46,6 +46,7 @@ final class QueueScan {
   private int messages;
   private int bytes;
   private boolean full;
+  private Optional<StoredRun> awaited = Optional.empty();
 
   /**
    * @param memberFilters those of the reader's consumer group, if its members differ
@@ -79,8 +80,8 @@ final class QueueScan {
   /**
    * Reads until the end of the queue, or until a bound is reached.
    *
-   * @return false if the first message cannot be read now; a later attempt may find it, or that it
-   *     was trimmed
+   * @return false if the first message cannot be read now, and is not {@link #awaited}; a later
+   *     attempt may find it, or that it was trimmed
    */
   boolean readTo(long endOffset) {
     long from = nextOffset;
@@ -107,7 +108,8 @@ final class QueueScan {
         records = log.records(run);
       }
       if (records.isEmpty()) {
-        return nextOffset > from;
+        awaited = Optional.of(run).filter(its -> nextOffset == from && log.isArchived(its.logIndex()));
+        return nextOffset > from || awaited.isPresent();
       }
       ReadBatch batch = ReadEvents.batch(cursor, run, records.get(), MAX_BYTES, topicNames);
       select(batch);
@@ -142,6 +144,11 @@ final class QueueScan {
       cursor.moveTo(nextOffset);
     }
     return true;
+  }
+
+  /** The run of the first message, if it is being fetched from the archive. */
+  Optional<StoredRun> awaited() {
+    return awaited;
   }
 
   List<ReadBatch> batches() {

@@ -452,7 +452,13 @@ public final class ReadStream implements UnreadBytes.Reader {
 
   private void entryIsMissing(ReadCursor cursor, StoredRun run) {
     cursor.runs.clear();
-    retryLater(cursor, "entry " + run.logIndex() + " is applied but not in the log");
+    if (context.replica().log().isArchived(run.logIndex())) {
+      // Below the limit, which must leave attempts for a run that is trimmed meanwhile.
+      cursor.tries = Math.min(MAX_ENTRY_TRIES / 2, cursor.tries + 1);
+      wakeLater(cursor, ArchiveWait.pauseMillis(cursor.tries));
+    } else {
+      retryLater(cursor, "entry " + run.logIndex() + " is applied but not in the log");
+    }
   }
 
   private void retryLater(ReadCursor cursor, String why) {
@@ -461,8 +467,12 @@ public final class ReadStream implements UnreadBytes.Reader {
       refuse(new RpcError(Code.INTERNAL, why + ": read from another replica"));
       return;
     }
+    wakeLater(cursor, ENTRY_RETRY_MILLIS);
+  }
+
+  private void wakeLater(ReadCursor cursor, long millis) {
     try {
-      context.timer().schedule(cursor.waiter::wake, ENTRY_RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      context.timer().schedule(cursor.waiter::wake, millis, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       refuse(RpcError.shuttingDown());
     }

@@ -42,6 +42,26 @@ public final class RecordSource {
     return log.records(run);
   }
 
+  /** False while the run is being fetched from the archive, which this call starts. */
+  public boolean isAtHand(StoredRun run) {
+    return !log.isArchived(run.logIndex()) || log.stored(run).isPresent();
+  }
+
+  /** The first of these runs that has one of the offsets and is not {@link #isAtHand}. */
+  public Optional<StoredRun> firstAwaited(OffsetSet offsets, List<StoredRun> runs) {
+    for (StoredRun run : runs) {
+      if (!offsets.isEmpty() && run.firstOffset() <= offsets.last() && !isAtHand(run)) {
+        return Optional.of(run);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** See {@link MessageLog#archiveFailure}. */
+  public boolean cannotFetch(long index) {
+    return log.archiveFailure(index).isPresent();
+  }
+
   /** Returns all records of a run that a producer has sent. Empty as in {@link #of}. */
   public Optional<ByteString> whole(StoredRun run) {
     return of(run).map(ByteString::copyFrom);

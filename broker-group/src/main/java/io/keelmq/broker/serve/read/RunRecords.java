@@ -1,4 +1,6 @@
 package io.keelmq.broker.serve.read;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
 
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.state.machine.StateView;
@@ -8,37 +10,60 @@ import java.util.Optional;
 
 /** Steps through the records of runs without parsing them. For one thread. */
 public final class RunRecords {
-  /** An entry is applied and not in the local log yet, or its records were just relocated. */
+  /**
+   * An entry is applied and not in the local log yet, its records were just relocated, or they are
+   * being fetched from the archive.
+   */
   public static final class NotReadable extends Exception {
     private static final long serialVersionUID = 1L;
 
-    NotReadable(long index) {
-      super("log entry " + index + " cannot be read at the moment");
+    NotReadable(long index, Optional<String> why) {
+      super("log entry " + index + " cannot be read at the moment" + why.map(": "::concat).orElse(""));
     }
   }
 
   private final MessageLog log;
+  private final LongPredicate waits;
   private final RecordHead head = new RecordHead();
   private ByteBuffer records;
   private int at;
   private int end;
 
   public RunRecords(MessageLog log) {
+    this(log, millis -> false);
+  }
+
+  /**
+   * For a thread that may wait for the archive.
+   *
+   * @param waits blocks for that many milliseconds; false if the caller has no more time
+   */
+  public RunRecords(MessageLog log, LongPredicate waits) {
     this.log = log;
+    this.waits = waits;
   }
 
   /** Goes to before the message with this offset. */
   public void seek(StoredRun run, long offset) throws NotReadable {
-    seekIn(log.records(run), run, offset);
+    seekIn(log::records, run, offset);
   }
 
   /** Like {@link #seek}, for a caller that reads only ids and keys. No body is inflated. */
   public void seekNames(StoredRun run, long offset) throws NotReadable {
-    seekIn(log.stored(run), run, offset);
+    seekIn(log::stored, run, offset);
   }
 
-  private void seekIn(Optional<ByteBuffer> found, StoredRun run, long offset) throws NotReadable {
-    records = found.orElseThrow(() -> new NotReadable(run.logIndex()));
+  private void seekIn(Function<StoredRun, Optional<ByteBuffer>> read, StoredRun run, long offset) throws NotReadable {
+    long index = run.logIndex();
+    Optional<ByteBuffer> found = read.apply(run);
+    for (int tries = 1; found.isEmpty(); tries++) {
+      Optional<String> failure = log.archiveFailure(index);
+      if (!log.isArchived(index) || failure.isPresent() || !waits.test(ArchiveWait.pauseMillis(tries))) {
+        throw new NotReadable(index, failure);
+      }
+      found = read.apply(run);
+    }
+    records = found.get();
     end = records.limit();
     at = RecordCut.skip(records, 0, end, run.skip() + offset - run.firstOffset());
   }

@@ -1,4 +1,5 @@
 package io.keelmq.broker.serve.remoting.consume;
+import io.keelmq.broker.serve.read.ArchiveWait;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.keelmq.broker.ReadPoint;
@@ -86,6 +87,8 @@ final class Pull {
 
   /** The messages that the group's rate has allowed; 0 before the pull has had its turn. */
   private int allowedByRate;
+
+  private int archiveTries;
 
   Pull(Pulls pulls, Pulls.Call call, Pulls.Query query) {
     Request request = call.request();
@@ -461,8 +464,23 @@ final class Pull {
       answer(ResponseCode.NOTHING_MATCHED, "", found, firstOffset(found));
     } else if (nextOffset != query.offset() || pulled.deniedSource().isPresent()) {
       answer(ResponseCode.NOTHING_MATCHED, "", found, nextOffset);
+    } else if (found.hasAwaitedStoreTimeMillis()) {
+      awaitArchive();
     } else {
       idle(found);
+    }
+  }
+
+  /** Ends with an error that clients retry. "No new message" would say that the queue ends here. */
+  private void awaitArchive() {
+    long pause = ArchiveWait.pauseMillis(++archiveTries);
+    if (millisLeft() + HELD_BACK_MILLIS <= pause) {
+      end(
+          Answer.of(
+              ResponseCode.FLOW_CONTROL,
+              "the message at offset " + query.offset() + " is being fetched from the archive"));
+    } else {
+      after(pause, this::attempt);
     }
   }
 

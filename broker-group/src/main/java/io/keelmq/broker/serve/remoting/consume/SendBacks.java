@@ -1,4 +1,6 @@
 package io.keelmq.broker.serve.remoting.consume;
+import io.keelmq.broker.serve.read.ArchiveWait;
+import io.keelmq.v1.FetchResponse;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -47,6 +49,9 @@ record SendBacks(
     ClientDirectory members,
     OwedSendBacks owed,
     AddressedTopics addressed) {
+  /** They take about 2 s, and clients wait 5 s for the answer. */
+  private static final int MAX_ARCHIVE_TRIES = 45;
+
 
   private static final int DEFAULT_MAX_RECONSUME_TIMES = 16;
 
@@ -237,17 +242,34 @@ record SendBacks(
               }
               // Without the group, because a paused one would get no message.
               fetch.setOffset(offset.getAsLong()).setMaxMessages(1);
-              ReadPermits permits = queues.permitsOf(home);
-              return permits
-                  .take()
-                  .thenCompose(permit -> QueueLookup.fetch(home, fetch))
+              return read(home, fetch, 1)
                   .thenApply(
                       read ->
                           read.getBatchesList().stream()
                               .findFirst()
-                              .map(batch -> found(wish, topic, batch, bounds.getProgress())))
-                  .whenCompleteAsync(
-                      (found, failure) -> permits.release(), context.port().bodyReads());
+                              .map(batch -> found(wish, topic, batch, bounds.getProgress())));
+            });
+  }
+
+  private CompletableFuture<FetchResponse> read(
+      ServerContext home, FetchRequest.Builder fetch, int tries) {
+    ReadPermits permits = queues.permitsOf(home);
+    return permits
+        .take()
+        .thenCompose(permit -> QueueLookup.fetch(home, fetch))
+        .whenCompleteAsync((read, failure) -> permits.release(), context.port().bodyReads())
+        .thenCompose(
+            read -> {
+              if (!read.hasAwaitedStoreTimeMillis()) {
+                return completedFuture(read);
+              }
+              if (tries == MAX_ARCHIVE_TRIES) {
+                throw unknown("the message is being fetched from the archive");
+              }
+              return context
+                  .port()
+                  .completeAfter(new CompletableFuture<>(), read, ArchiveWait.pauseMillis(tries))
+                  .thenCompose(paused -> read(home, fetch, tries + 1));
             });
   }
 
