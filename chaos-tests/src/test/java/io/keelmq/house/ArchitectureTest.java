@@ -89,6 +89,10 @@ class ArchitectureTest {
           broker.replica                broker.replica.snapshot broker.state.machine
           broker.replica                broker.state.model broker.state.store common failpoint
           broker.replica                broker.state.codec raftlog raftlog.disk server server.tls v1
+          broker.replica                broker.replica.archive
+          broker.replica.archive        broker broker.archive broker.memory broker.replica.retention
+          broker.replica.archive        broker.state.codec broker.state.machine broker.state.model
+          broker.replica.archive        broker.state.rows broker.state.table failpoint raftlog server v1
           broker.replica.datadir        broker broker.state.model broker.state.store common
           broker.replica.datadir        failpoint raftlog raftlog.disk server
           broker.replica.jraft          access broker broker.memory broker.replica.datadir
@@ -101,7 +105,7 @@ class ArchitectureTest {
           broker.replica.replication    broker.state.codec broker.state.machine broker.state.model
           broker.replica.replication    broker.state.store broker.state.table common raftlog
           broker.replica.replication    server
-          broker.replica.retention      broker.replica.datadir
+          broker.replica.retention      broker.replica.datadir broker.state.rows
           broker.replica.retention      broker broker.replica.snapshot broker.sizes
           broker.replica.retention      broker.state.codec broker.state.machine broker.state.model
           broker.replica.retention      broker.state.store broker.state.table failpoint raftlog

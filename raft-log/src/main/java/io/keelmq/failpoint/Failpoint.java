@@ -258,6 +258,24 @@ public enum Failpoint {
    */
   LOG_FREED,
 
+  // ---- archive
+  /** An object is complete in a temporary file; the store has none of it. */
+  ARCHIVE_WRITTEN,
+  /** The store has the object, which is not verified. */
+  ARCHIVE_UPLOADED,
+  /** The object is verified; nothing is proposed. */
+  ARCHIVE_VERIFIED,
+  /** The rows list the object; the log still contains its bodies. */
+  ARCHIVE_COMMITTED,
+  /** The object is known to have this replica's bodies; no segment is deleted for it. */
+  ARCHIVE_CHECKED,
+  /** Objects that no row needs are retired; their grace time has begun. */
+  ARCHIVE_RETIRED,
+  /** Retired objects have left the rows; the store still has them. */
+  ARCHIVE_FORGOTTEN,
+  /** An object that the rows do not list is deleted; others may still exist. */
+  ARCHIVE_DELETED,
+
   // ---- snapshot: download and load
 
   /**

@@ -1,5 +1,7 @@
 package io.keelmq.broker.app;
 
+import io.keelmq.broker.replica.archive.ArchiveAccess;
+import io.keelmq.broker.memory.MemoryUse;
 import com.google.common.base.Suppliers;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.operate.peers.BlockingPoll;
@@ -97,6 +99,7 @@ final class Broker {
   private final Metrics metrics = new Metrics();
   private final MemoryBudget memory = JvmMemory.budget();
   private final Certificates certificates;
+  private final Optional<ArchiveAccess> archive;
   private final HostedReplicas groups;
   private final OpsServer ops;
   private final RemotingDrain drain;
@@ -125,6 +128,7 @@ final class Broker {
     this.version = version;
     this.certificates =
         new Certificates(options.security().tls(), Identity.Role.BROKER, options.node());
+    this.archive = options.archive().map(its -> new ArchiveAccess(its, scheduler, memory.share(MemoryUse.ARCHIVE)));
     this.groups =
         new HostedReplicas(
             new BrokerProcess(
@@ -138,6 +142,7 @@ final class Broker {
                 version,
                 disk,
                 dialer,
+                archive,
                 certificates,
                 Suppliers.memoize(options.security()::clusterSecret)::get),
             this::showRepair);
@@ -378,6 +383,7 @@ final class Broker {
     step("stop searching for lost replicas", LEAVE_WITHIN, background.lost()::close);
     step("stop watching routes", LEAVE_WITHIN, serving.routes()::close);
     step("close the groups", CLOSE_WITHIN, () -> groups.sideBySide(HostedReplica::close));
+    step("close the archive", LEAVE_WITHIN, () -> archive.ifPresent(ArchiveAccess::close));
     step("stop watching memory", LEAVE_WITHIN, background.memoryGuard()::close);
     step("stop readiness checks", LEAVE_WITHIN, background.timer()::shutdownNow);
     step("close the operators' port", LEAVE_WITHIN, ops::close);

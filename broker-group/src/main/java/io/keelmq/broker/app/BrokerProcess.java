@@ -1,5 +1,7 @@
 package io.keelmq.broker.app;
 
+import io.keelmq.broker.replica.archive.ArchiveAccess;
+import java.util.Optional;
 import io.keelmq.access.ClusterSecret;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.Pulse;
@@ -34,5 +36,6 @@ record BrokerProcess(
     String version,
     Disk disk,
     Dialer dialer,
+    Optional<ArchiveAccess> archive,
     Certificates certificates,
     Supplier<ClusterSecret> secret) {}

@@ -619,6 +619,7 @@ final class HostedReplica {
         options.scrub(),
         new ReplicaVersion(process.version(), options.levels()),
         options.retention(),
+        process.archive(),
         process.certificates(),
         process.secret().get(),
         process.dialer(),

@@ -1,5 +1,6 @@
 package io.keelmq.broker.archive;
 
+import java.net.URL;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.server.Settings;
 import java.net.URI;
@@ -19,11 +20,13 @@ import java.util.regex.Pattern;
  * @param url without a slash at its end; it contains no secret
  * @param after the age at which messages move to the archive. If it is empty, the broker reads what
  *     is archived, and adds nothing
+ * @param grace how long an object stays after its last message was deleted
  * @param store creates the store, which the caller closes. This makes no connection
  */
-public record ArchiveOptions(String url, Optional<Duration> after, Supplier<ObjectStore> store) {
+public record ArchiveOptions(String url, Optional<Duration> after, Duration grace, Supplier<ObjectStore> store) {
   private static final String URL = "archive.url";
   private static final String AFTER = "archive.after";
+  private static final String GRACE = "archive.grace";
   private static final String ENDPOINT = "archive.s3.endpoint";
   private static final String REGION = "archive.s3.region";
   private static final String STYLE = "archive.s3.style";
@@ -42,6 +45,7 @@ public record ArchiveOptions(String url, Optional<Duration> after, Supplier<Obje
               AFTER,
               "",
               "Age at which messages move to archive.url. Without it, the archive is read but does not grow."),
+          Settings.key(GRACE, "1d", "How long an object stays when no message needs it. Older backups may lack archived messages."),
           Settings.key(
               ENDPOINT, "", "URL of the S3 service, such as https://s3.eu-west-1.amazonaws.com."),
           Settings.key(REGION, "us-east-1", "Region of the bucket."),
@@ -74,6 +78,7 @@ public record ArchiveOptions(String url, Optional<Duration> after, Supplier<Obje
         new ArchiveOptions(
             url,
             after,
+            settings.duration(GRACE, Duration.ofSeconds(1), Duration.ofDays(3_650)),
             url.startsWith("file:///") ? files(settings, url) : s3(settings, url, environment)));
   }
 

@@ -539,6 +539,7 @@ final class RaftMember {
       connections.close();
       server.leave(requests);
       snapshots.thread.shutdown();
+      snapshots.archive.stop();
     }
   }
 

@@ -1,5 +1,15 @@
 package io.keelmq.broker.replica;
 
+import io.keelmq.v1.ArchiveStatus;
+import io.keelmq.broker.replica.archive.ArchivedLog;
+import io.keelmq.broker.ReplicaControl.DiskTrouble;
+import io.keelmq.broker.ReplicaControl.Plan;
+import io.keelmq.broker.ReplicaControl.Refused;
+import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
+import io.keelmq.broker.ReplicaControl.SnapshotStatus;
+import io.keelmq.rocketmq.v2.Status;
+import io.keelmq.v1.VerifyArchiveRequest;
+import io.keelmq.v1.VerifyArchiveResponse;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.Membership;
 import io.keelmq.broker.MessageLog;
@@ -125,13 +135,15 @@ public final class RaftReplica implements Replica, ReplicaControl {
     departure.of(folder);
     ScheduledExecutorService timer = options.scheduler().timer("raft-timer-" + options.name());
     var terms = new AppliedTerms();
+    var messages = new CommittedLog(folder.log().reader(), terms);
     var parts =
         new ReplicaParts(
             new StateView(folder.store().committed(), folder.state().changes()),
             new LogClock(folder.state().applied().timeMillis(), options.wall(), options.nanos()),
             new Replies(options.name(), options.scheduler()),
             terms,
-            new CommittedLog(folder.log().reader(), terms),
+            messages,
+            new ArchivedLog(messages, folder.log()::physicalFirst, folder.store().committed(), options.archive()),
             timer,
             restorer,
             new PeerPolicy(options.secret(), options.dataFolder(), options.disk()),
@@ -222,7 +234,7 @@ public final class RaftReplica implements Replica, ReplicaControl {
 
   @Override
   public MessageLog log() {
-    return parts.messages();
+    return parts.archived();
   }
 
   @Override
@@ -420,6 +432,16 @@ public final class RaftReplica implements Replica, ReplicaControl {
     return Optional.ofNullable(member)
         .map(now -> now.snapshots().status())
         .orElse(SnapshotStatus.NONE);
+  }
+
+  @Override
+  public Optional<ArchiveStatus> archiveStatus() {
+    return running().flatMap(now -> now.snapshots().archive.status());
+  }
+
+  @Override
+  public CompletableFuture<VerifyArchiveResponse> verifyArchive(VerifyArchiveRequest request) {
+    return running().map(now -> now.snapshots().archive.verify(request)).orElseGet(RaftReplica::notRunning);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.keelmq.broker.replica;
 
+import io.keelmq.broker.replica.archive.ArchiveAccess;
+import java.util.Optional;
 import io.keelmq.access.ClusterSecret;
 import io.keelmq.broker.PeerClocks;
 import io.keelmq.broker.ReplicaVersion;
@@ -43,6 +45,7 @@ import java.util.function.LongSupplier;
  * @param scrub how the log is scrubbed
  * @param version the running software, and the feature levels that it supports
  * @param retention how disk space is freed
+ * @param archive where old messages are kept
  * @param certificates for the connections to and from other members
  * @param secret what members prove to each other
  * @param dialer for the connections to other members
@@ -68,6 +71,7 @@ public record RaftReplicaOptions(
     ScrubPolicy scrub,
     ReplicaVersion version,
     RetentionPolicy retention,
+    Optional<ArchiveAccess> archive,
     Certificates certificates,
     ClusterSecret secret,
     Dialer dialer,
@@ -109,6 +113,7 @@ public record RaftReplicaOptions(
         ScrubPolicy.DEFAULT,
         new ReplicaVersion("unknown", LevelRange.OF_THIS_VERSION),
         RetentionPolicy.DEFAULT,
+        Optional.empty(),
         Certificates.NONE,
         ClusterSecret.NONE,
         Dialer.DIRECT,
@@ -188,6 +193,10 @@ public record RaftReplicaOptions(
     return changed(draft -> draft.retention = policy);
   }
 
+  public RaftReplicaOptions withArchive(ArchiveAccess access) {
+    return changed(draft -> draft.archive = Optional.of(access));
+  }
+
   public RaftReplicaOptions withSecret(ClusterSecret newSecret) {
     return changed(draft -> draft.secret = newSecret);
   }
@@ -211,6 +220,7 @@ public record RaftReplicaOptions(
         draft.scrub,
         draft.version,
         draft.retention,
+        draft.archive,
         certificates,
         draft.secret,
         dialer,
@@ -235,6 +245,7 @@ public record RaftReplicaOptions(
     private ScrubPolicy scrub;
     private ReplicaVersion version;
     private RetentionPolicy retention;
+    private Optional<ArchiveAccess> archive;
     private ClusterSecret secret;
 
     Draft(RaftReplicaOptions options) {
@@ -250,6 +261,7 @@ public record RaftReplicaOptions(
       this.scrub = options.scrub();
       this.version = options.version();
       this.retention = options.retention();
+      this.archive = options.archive();
       this.secret = options.secret();
     }
   }

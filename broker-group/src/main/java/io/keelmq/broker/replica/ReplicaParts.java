@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica;
 
+import io.keelmq.broker.replica.archive.ArchivedLog;
 import io.keelmq.broker.replica.membership.PeerPolicy;
 import io.keelmq.broker.replica.replication.AppliedTerms;
 import io.keelmq.broker.replica.replication.ApplyLoop;
@@ -17,6 +18,7 @@ record ReplicaParts(
     Replies replies,
     AppliedTerms terms,
     CommittedLog messages,
+    ArchivedLog archived,
     ScheduledExecutorService timer,
     ApplyLoop.Restorer restorer,
     PeerPolicy peers,

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica;
 
+import io.keelmq.broker.replica.retention.LiveBodies;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import io.keelmq.broker.ReplicaControl.SnapshotStatus;
@@ -27,7 +28,7 @@ import java.util.stream.Stream;
 
 /**
  * The snapshots of a running replica, and the retention that frees disk space with them. Both work
- * on one thread.
+ * on one thread, and the archive on others.
  */
 final class ReplicaSnapshots {
 
@@ -38,6 +39,7 @@ final class ReplicaSnapshots {
   final SnapshotTrigger trigger;
   final LeaderRetention retention;
   final RowLedger ledger;
+  final ReplicaArchive archive;
   private final KeptEntries keptEntries;
   private final ApplyLoop applyLoop;
   private final DeadBytes dead;
@@ -78,11 +80,18 @@ final class ReplicaSnapshots {
             thread);
     this.dead = new DeadBytes(folder.log(), counters, options.retention().rest(), options.nanos());
     this.ledger = RowLedger.observing(folder.store(), folder.log()::segmentStart);
+    this.retention =
+        new ReplicaDiskSpace(options, parts, leadership, disk, group, counters)
+            .retention(folder, ledger, dead, commands.proposer::propose, thread);
+    this.archive =
+        new ReplicaArchive(options, folder, parts, leadership,
+            new LiveBodies(folder.store(), ledger, parts.messages(), retention.counters()), commands.proposer::propose);
     var logRetention =
         new LogRetention(
             folder.log(),
             folder.store(),
             ledger,
+            archive::checkedIndex,
             applyLoop::flush,
             parts.view(),
             group,
@@ -120,9 +129,6 @@ final class ReplicaSnapshots {
             known ->
                 dead.areOnlyLinks()
                     && folder.log().bytesAfter(known) < options.snapshots().bytes());
-    this.retention =
-        new ReplicaDiskSpace(options, parts, leadership, disk, group, counters)
-            .retention(folder, ledger, dead, commands.proposer::propose, thread);
   }
 
   /** Call this when the node is initialized. */
@@ -151,5 +157,6 @@ final class ReplicaSnapshots {
     dead.measure();
     trigger.check();
     retention.check();
+    archive.check();
   }
 }

@@ -30,15 +30,16 @@ record BodyRow(
   static BodyRow of(Table table, byte[] key, byte[] value) {
     if (table == Table.HELD) {
       var held = BodyAddresses.held(key, value);
+      boolean isRetry = held.run().source().isPresent();
       return new BodyRow(
           held.key().getTopicId(),
           PENDING,
           held.key().getHeld().getLogIndex(),
-          held.address(),
-          held.bytes(),
+          held.run().address(),
+          held.run().storedBytes(),
           0,
-          held.isRetry(),
-          held.isRetry());
+          isRetry,
+          isRetry);
     }
     var row = BodyAddresses.run(key, value);
     var run = row.run();

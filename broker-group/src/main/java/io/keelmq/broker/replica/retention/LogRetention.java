@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica.retention;
 
+import java.util.function.LongSupplier;
 import io.keelmq.broker.replica.snapshot.SnapshotCounters;
 import io.keelmq.broker.replica.snapshot.SnapshotTrigger;
 import io.keelmq.broker.replica.snapshot.Snapshots;
@@ -22,7 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Deletes log segments that contain no live message: those before the oldest entry that a row
- * refers to, and before the logical first index, which the last snapshot moved.
+ * needs, and before the logical first index, which the last snapshot moved. A row whose body is
+ * archived needs no entry.
  *
  * <p>The {@link RowLedger} knows that entry. Before a deletion, the next rows of a continuing pass
  * are compared with its answer. After a restart the rows may be older than those that were read,
@@ -48,6 +50,7 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
   private final SegmentedLog log;
   private final RocksTables store;
   private final RowLedger ledger;
+  private final LongSupplier archivedIndex;
   private final Runnable flush;
   private final StateView state;
   private final Snapshots snapshots;
@@ -59,12 +62,14 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
   private RowPass audit = new RowPass();
 
   /**
+   * @param archivedIndex the archive is known to have the bodies of all earlier entries
    * @param flush flushes the store, if the log allows that
    */
   public LogRetention(
       SegmentedLog log,
       RocksTables store,
       RowLedger ledger,
+      LongSupplier archivedIndex,
       Runnable flush,
       StateView state,
       Snapshots snapshots,
@@ -75,6 +80,7 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     this.log = log;
     this.store = store;
     this.ledger = ledger;
+    this.archivedIndex = archivedIndex;
     this.flush = flush;
     this.state = state;
     this.snapshots = snapshots;
@@ -151,13 +157,14 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     if (loads.isEmpty()) {
       return;
     }
-    long unchecked = ledger.uncheckedNeededFrom().orElse(0L);
+    long archived = archivedIndex.getAsLong();
+    long unchecked = ledger.uncheckedNeededFrom(archived).orElse(0L);
     dead.neededFrom(unchecked);
     if (snapshots.isStopped() || !canDeleteBefore(unchecked)) {
       return;
     }
-    long needed = ledger.neededFrom().orElse(0L);
-    if (!canDeleteBefore(needed) || !passesAudit(needed, loads)) {
+    long needed = ledger.neededFrom(archived).orElse(0L);
+    if (!canDeleteBefore(needed) || !passesAudit(archived, needed, loads)) {
       return;
     }
     Failpoint.TRIM_DECIDED.hit();
@@ -205,13 +212,13 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     }
   }
 
-  private boolean passesAudit(long needed, OptionalLong loads) {
+  private boolean passesAudit(long archived, long needed, OptionalLong loads) {
     if (audit.isOver()) {
       audit = new RowPass();
     }
     Optional<BodyRow> missed =
         audit.next(store, AUDITED_ROWS).stream()
-            .filter(row -> row.hasBody() && row.address().logIndex() < needed)
+            .filter(row -> row.address().logIndex() >= archived && row.address().logIndex() < needed)
             .findFirst();
     if (missed.isPresent() && snapshots.loads().equals(loads)) {
       ledger.distrust("expected no row before entry " + needed + ", found " + missed.get());

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica.retention;
 
+import io.keelmq.broker.state.rows.ArchiveRows;
 import io.keelmq.broker.replica.retention.SegmentTallies.Span;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
@@ -11,7 +12,7 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 
 /**
- * Finds the rows that refer to the oldest segments, segment by segment. Each step continues where
+ * Finds the rows that refer to the oldest segments that are not archived, segment by segment. Each step continues where
  * the last one ended. A row that appears meanwhile may be left for the next search. Owned by the
  * retention thread.
  */
@@ -33,6 +34,7 @@ final class OldRows {
   private Optional<byte[]> nextKey = Optional.empty();
 
   private int rowsPerRead;
+  private long firstIndex;
   private long lastIndex;
   private boolean isSearching;
 
@@ -46,6 +48,7 @@ final class OldRows {
    * extended: it has to end, so that the next one finds what it has left.
    */
   void searchUpTo(long index) {
+    firstIndex = new ArchiveRows(rows).head().endIndex();
     lastIndex = isSearching ? Math.min(lastIndex, index) : index;
     isSearching = true;
   }
@@ -84,7 +87,7 @@ final class OldRows {
     rowsPerRead = Math.min(MOST_ROWS, 2 * rowsPerRead);
     for (Row row : read) {
       long index = BodyRow.of(span.table(), row.key(), row.value()).address().logIndex();
-      if (span.contains(index) && !visitor.test(span.table(), row)) {
+      if (index >= firstIndex && span.contains(index) && !visitor.test(span.table(), row)) {
         nextKey = Optional.empty();
         break;
       }
@@ -94,7 +97,7 @@ final class OldRows {
 
   private void nextSpan() {
     if (spans.isEmpty()) {
-      spans.addAll(ledger.spans(current, lastIndex, SPANS_PER_READ));
+      spans.addAll(ledger.spans(current, firstIndex, lastIndex, SPANS_PER_READ));
     }
     current = Optional.ofNullable(spans.poll());
     nextKey = current.map(Span::fromKey);

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica.retention;
 
+import io.keelmq.broker.state.rows.ArchiveRows;
 import io.keelmq.broker.sizes.QueueSizes;
 import io.keelmq.broker.state.machine.BodyAddresses;
 import io.keelmq.broker.state.machine.ChangedRows;
@@ -40,6 +41,7 @@ final class QueueTrims {
   private final RowLedger ledger;
   private final StateView state;
   private final OldRows old;
+  private final ArchiveRows archive;
 
   /** The size limit of each topic that has one, as of {@link #position}. */
   private final Map<Long, Long> limits = new HashMap<>();
@@ -58,6 +60,7 @@ final class QueueTrims {
     this.ledger = ledger;
     this.state = new StateView(rows, changes);
     this.old = new OldRows(ledger, rows);
+    this.archive = new ArchiveRows(rows);
   }
 
   /** Starts over, because results may not have been applied. */
@@ -167,6 +170,8 @@ final class QueueTrims {
     }
     // The rows of a topic that is being deleted are deleted anyway.
     ends.keySet().removeIf(queue -> state.topic(queue.topicId()).isEmpty());
+    // The archived messages before them would be deleted too, and they take no disk space.
+    ends.keySet().removeIf(this::beginsInArchive);
     var trims = new ArrayList<Trim>();
     ends.forEach(
         (queue, end) ->
@@ -178,6 +183,16 @@ final class QueueTrims {
                     .setKeepMillis(keepMillis)
                     .build()));
     return trims;
+  }
+
+  private boolean beginsInArchive(Queue queue) {
+    long endIndex = archive.head().endIndex();
+    if (endIndex == 0) {
+      return false;
+    }
+    long first = state.bounds(queue.topicId(), queue.number()).firstOffset();
+    return state.runs(queue.topicId(), queue.number(), first, 1).stream()
+        .anyMatch(run -> run.logIndex() < endIndex);
   }
 
   /** Returns false if the run is too young. Then the later runs of its queue are too. */

@@ -1,5 +1,7 @@
 package io.keelmq.broker.replica.retention;
 
+import java.util.function.BiPredicate;
+import io.keelmq.broker.state.table.TableReads;
 import com.google.common.collect.Lists;
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.Proposal;
@@ -55,13 +57,18 @@ final class Relocation {
   }
 
   private final OldRows old;
+  private final BiPredicate<Table, TableReads.Row> which;
   private final MessageLog log;
   private final Consumer<Proposal> proposer;
   private final RetentionCounters counters;
   private final ArrayDeque<Planned> planned = new ArrayDeque<>();
 
-  Relocation(OldRows old, MessageLog log, Consumer<Proposal> proposer, RetentionCounters counters) {
+  /**
+   * @param which selects among the old rows
+   */
+  Relocation(OldRows old, BiPredicate<Table, TableReads.Row> which, MessageLog log, Consumer<Proposal> proposer, RetentionCounters counters) {
     this.old = old;
+    this.which = which;
     this.log = log;
     this.proposer = proposer;
     this.counters = counters;
@@ -88,9 +95,12 @@ final class Relocation {
       rows +=
           old.step(
               (table, row) -> {
+                if (!which.test(table, row)) {
+                  return true;
+                }
                 if (table == Table.HELD) {
                   var held = BodyAddresses.held(row.key(), row.value());
-                  of(places, new Place(held.address(), held.bytes())).held().add(held.key());
+                  of(places, new Place(held.run().address(), held.run().storedBytes())).held().add(held.key());
                 } else {
                   var run = BodyAddresses.run(row.key(), row.value());
                   of(places, new Place(run.run().address(), run.run().storedBytes()))

@@ -1,5 +1,10 @@
 package io.keelmq.broker.replica.retention;
 
+import io.keelmq.broker.state.rows.ArchiveRows;
+import io.keelmq.v1.log.ArchivedObject;
+import io.keelmq.broker.state.store.PinnedRows;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import io.keelmq.broker.replica.retention.SegmentTallies.Change;
 import io.keelmq.broker.replica.retention.SegmentTallies.Span;
 import io.keelmq.broker.state.machine.StateView;
@@ -40,7 +45,15 @@ public final class RowLedger implements RowObserver {
   /** The version of the stored tallies. Tallies of another version are discarded. */
   private static final int VERSION = 1;
 
+  /**
+   * Rows and their tallies at one moment. The receiver closes the rows.
+   *
+   * @param lastIndexes of some segments' tallies, by their keys
+   */
+  record Pinned(PinnedRows rows, SortedMap<Long, Long> lastIndexes) {}
+
   private final RocksTables store;
+  private final ArchiveRows archive;
   private final StateView state;
   private final LongFunction<OptionalLong> segmentStart;
 
@@ -54,11 +67,15 @@ public final class RowLedger implements RowObserver {
   /** The tallies include exactly the rows that this has passed. */
   private RowPass counted;
 
+  /** The result of the last lookup. The range of an object never changes. */
+  private ArchivedObject lastObject = ArchivedObject.getDefaultInstance();
+
   private volatile boolean isComplete;
 
   private RowLedger(RocksTables store, LongFunction<OptionalLong> segmentStart) {
     this.store = store;
     this.state = new StateView(store.committed());
+    this.archive = new ArchiveRows(store.committed());
     this.segmentStart = segmentStart;
   }
 
@@ -117,46 +134,80 @@ public final class RowLedger implements RowObserver {
         });
   }
 
-  /** An index before which no row refers to an entry, now or later. */
-  Optional<Long> neededFrom() {
+  /**
+   * An index before which no row needs an entry, now or later.
+   *
+   * @param archivedIndex the rows of earlier entries do not need them
+   */
+  Optional<Long> neededFrom(long archivedIndex) {
     return query(
         () -> {
           checkAndWrite(false);
-          return oldestEntry();
+          return oldestEntry(archivedIndex);
         });
   }
 
   /** The same without the cost of checking the tallies, and so no reason to delete anything. */
-  Optional<Long> uncheckedNeededFrom() {
-    return query(this::oldestEntry);
+  Optional<Long> uncheckedNeededFrom(long archivedIndex) {
+    return query(() -> oldestEntry(archivedIndex));
   }
 
-  private long oldestEntry() {
+  private long oldestEntry(long archivedIndex) {
     segments.countWaiting(false);
-    return Math.min(segments.neededFrom(), state.applied().index() + 1);
+    return Math.min(segments.neededFrom(archivedIndex), state.applied().index() + 1);
   }
 
   /** The live bodies of each segment that has some, oldest first. */
   Optional<List<Tally>> bodies() {
+    return bodiesFrom(0);
+  }
+
+  /** The same without the segments that the archive has. */
+  Optional<List<Tally>> unarchivedBodies() {
+    return bodiesFrom(archive.head().endIndex());
+  }
+
+  private Optional<List<Tally>> bodiesFrom(long index) {
     return query(
         () -> {
           checkAndWrite(false);
-          return segments.bodies();
+          return List.copyOf(segments.from(index).values());
         });
   }
 
-  /** The next spans of the segments that begin at or before an index, oldest segment first. */
-  List<Span> spans(Optional<Span> after, long lastIndex, int limit) {
+  /**
+   * Pins the rows with the tallies of a range of entries that the log has written.
+   *
+   * @param toIndex exclusive
+   */
+  Optional<Pinned> pin(long fromIndex, long toIndex) {
+    return query(
+        () -> {
+          checkAndWrite(false);
+          var lastIndexes = new TreeMap<Long, Long>();
+          segments.from(fromIndex).entrySet().stream()
+              .takeWhile(tally -> tally.getKey() < toIndex)
+              .forEach(tally -> lastIndexes.put(tally.getKey(), tally.getValue().high()));
+          return new Pinned(store.pin(), lastIndexes);
+        });
+  }
+
+  /** The next spans of the segments from one entry to another, oldest segment first. */
+  List<Span> spans(Optional<Span> after, long firstIndex, long lastIndex, int limit) {
     return query(
             () -> {
               checkAndWrite(false);
-              return segments.spans(after, lastIndex, limit);
+              return segments.spans(after, firstIndex, lastIndex, limit);
             })
         .orElse(List.of());
   }
 
   Optional<Tally> queue(long topicId, int queue) {
     return query(() -> tallies.get(Tallies.Key.queue(topicId, queue)));
+  }
+
+  Optional<Tally> pending() {
+    return query(() -> tallies.get(Tallies.Key.PENDING));
   }
 
   /** See {@link io.keelmq.broker.Replica#queueBytes}. */
@@ -226,10 +277,22 @@ public final class RowLedger implements RowObserver {
 
   private void use(Tallies stored, RowPass pass) {
     tallies = stored;
-    segments = new SegmentTallies(stored, segmentStart);
+    segments = new SegmentTallies(stored, this::startOf);
     counted = pass;
     isComplete = pass.isOver();
     isLoaded = true;
+  }
+
+  /** An object takes the place of the deleted segments, so that it keeps a tally of its own. */
+  private OptionalLong startOf(long index) {
+    OptionalLong start = segmentStart.apply(index);
+    if (start.orElse(1) > 0) {
+      return start;
+    }
+    if (index < lastObject.getFromIndex() || index >= lastObject.getToIndex()) {
+      lastObject = archive.objectOf(index).orElse(ArchivedObject.getDefaultInstance());
+    }
+    return OptionalLong.of(lastObject.getFromIndex());
   }
 
   private RowWriter stampOfRows() {

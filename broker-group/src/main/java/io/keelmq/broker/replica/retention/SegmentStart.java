@@ -17,7 +17,7 @@ import java.util.List;
 public final class SegmentStart {
 
   /** Changes no row. It counts only as the single command of its entry. */
-  static final LogCommand COMMAND = Commands.of(TrimQueues.getDefaultInstance());
+  public static final LogCommand COMMAND = Commands.of(TrimQueues.getDefaultInstance());
 
   /** Longer entries are not decoded. */
   private static final int MOST_BYTES = 24;

@@ -15,7 +15,7 @@ import java.util.function.LongFunction;
  * Counts rows by the segment that has their body.
  *
  * <p>A tally covers the entries from its key to its {@link Tally#high}, and no two overlap. It
- * begins where a segment of this log does. If it came with the rows of a replica that has other
+ * begins where a segment of this log or an object of the archive does. If it came with the rows of a replica that has other
  * segments, it is less precise, but still right. Guarded by the lock of the {@link RowLedger}.
  */
 final class SegmentTallies {
@@ -106,25 +106,29 @@ final class SegmentTallies {
     return true;
   }
 
-  /** No row refers to an entry before this one. */
-  long neededFrom() {
+  /** No row refers to an entry from {@code fromIndex} on that is before this one. */
+  long neededFrom(long fromIndex) {
+    var oldest = from(fromIndex).firstEntry();
     return Math.min(
-        segments.isEmpty() ? Long.MAX_VALUE : segments.firstEntry().getValue().low(),
+        oldest == null ? Long.MAX_VALUE : Math.max(fromIndex, oldest.getValue().low()),
         waiting.isEmpty() ? Long.MAX_VALUE : waiting.firstKey());
   }
 
-  List<Tally> bodies() {
-    return List.copyOf(segments.values());
+  /** A view of the tallies that may count rows of this entry or of later ones, by their keys. */
+  NavigableMap<Long, Tally> from(long index) {
+    var below = segments.floorEntry(index);
+    return segments.tailMap(
+        below != null && below.getValue().high() >= index ? below.getKey() : index, true);
   }
 
   /** The tallies must be written first. */
-  List<Span> spans(Optional<Span> after, long lastIndex, int limit) {
+  List<Span> spans(Optional<Span> after, long firstIndex, long lastIndex, int limit) {
     var spans = new ArrayList<Span>();
-    if (!segments.isEmpty()) {
+    if (!from(firstIndex).isEmpty()) {
       byte[] from =
           after
               .map(span -> Keys.after(span.key().encode()))
-              .orElseGet(() -> Tallies.Key.span(segments.firstKey(), 0, 0).encode());
+              .orElseGet(() -> Tallies.Key.span(from(firstIndex).firstKey(), 0, 0).encode());
       tallies
           .written(from, Tallies.Key.span(lastIndex + 1, 0, 0), limit)
           .forEach((key, rows) -> spans.add(new Span(key, segmentOf(key).high(), rows)));

@@ -102,7 +102,7 @@ final class QueueScan {
         cursor.moveTo(nextOffset);
         continue;
       }
-      StoredRun run = ReadEvents.nextRun(cursor, maxBytes);
+      StoredRun run = ReadEvents.nextRun(cursor, maxBytes, log);
       Optional<ByteBuffer> records = log.recordsInMemory(run);
       if (records.isEmpty()) {
         records = log.records(run);

@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.read;
 
+import io.keelmq.broker.MessageLog;
 import com.google.protobuf.UnsafeByteOperations;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
@@ -51,7 +52,7 @@ final class ReadEvents {
    *
    * @param maxBytes no run is added once the result has this size
    */
-  static StoredRun nextRun(ReadCursor cursor, int maxBytes) {
+  static StoredRun nextRun(ReadCursor cursor, int maxBytes, MessageLog log) {
     Iterator<StoredRun> runs = cursor.runs.iterator();
     StoredRun joined = runs.next();
     while (runs.hasNext() && joined.bytes() < maxBytes) {
@@ -60,7 +61,9 @@ final class ReadEvents {
           || run.firstOffset() != RecordSource.endOf(joined)
           || run.firstOffset() >= cursor.end
           || joined.isPart()
-          || run.isPart()) {
+          || run.isPart()
+          // The archive keeps each run by itself.
+          || log.isArchived(run.logIndex())) {
         break;
       }
       joined = joined.followedBy(run);

@@ -373,7 +373,7 @@ public final class ReadStream implements UnreadBytes.Reader {
     if (!cursor.hasRun() && !lookUp(cursor)) {
       return;
     }
-    StoredRun run = ReadEvents.nextRun(cursor, MAX_EVENT_BYTES);
+    StoredRun run = ReadEvents.nextRun(cursor, MAX_EVENT_BYTES, context.replica().log());
     Optional<ByteBuffer> bytes = context.replica().log().records(run);
     if (bytes.isEmpty()) {
       entryIsMissing(cursor, run);

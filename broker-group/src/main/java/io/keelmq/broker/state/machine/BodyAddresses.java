@@ -1,4 +1,5 @@
 package io.keelmq.broker.state.machine;
+import io.keelmq.broker.state.topics.HeldMessages;
 
 import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.HeldId;
@@ -25,10 +26,8 @@ public final class BodyAddresses {
 
   /**
    * A row of {@link Table#HELD}.
-   *
-   * @param bytes as they are stored
    */
-  public record OfHeld(HeldKey key, BodyAddress address, int bytes, boolean isRetry) {}
+  public record OfHeld(HeldKey key, StoredRun run) {}
 
   private BodyAddresses() {}
 
@@ -50,8 +49,6 @@ public final class BodyAddresses {
             .setTopicId(in.int64())
             .setHeld(new HeldId(in.int64(), in.int32()).toProto())
             .build();
-    var row = Rows.held(value);
-    return new OfHeld(
-        name, row.address(HeldId.of(name.getHeld())), row.storedBytes(), row.source().isPresent());
+    return new OfHeld(name, HeldMessages.stored(HeldId.of(name.getHeld()), Rows.held(value)));
   }
 }

@@ -135,6 +135,7 @@ public record ArchiveRows(TableReads tables) {
         .int64(object.getFromIndex())
         .int64(object.getStoredBytes())
         .int64(object.getBodyBytes())
+        .int32(object.getFooterBytes())
         .int32(object.getChecksum())
         .text(object.getName())
         .done();
@@ -147,6 +148,7 @@ public record ArchiveRows(TableReads tables) {
         .setFromIndex(in.int64())
         .setStoredBytes(in.int64())
         .setBodyBytes(in.int64())
+        .setFooterBytes(in.int32())
         .setChecksum(in.int32())
         .setName(in.text())
         .build();

@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.store;
 
+import org.rocksdb.ColumnFamilyHandle;
+import io.keelmq.broker.state.table.TableReads.Row;
 import io.keelmq.broker.state.table.CachedRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
@@ -80,7 +82,8 @@ final class CommittedRows implements TableReads {
     }
     byte[] nextKey = Arrays.copyOf(key, key.length + 1);
     return within(
-        table,
+        rocks -> rocks.family(table),
+        RocksDatabase::readOptions,
         fromKey,
         nextKey,
         rows -> {
@@ -96,12 +99,20 @@ final class CommittedRows implements TableReads {
 
   @Override
   public List<Row> range(Table table, byte[] fromKey, byte[] toKey, int limit) {
+    return range(rocks -> rocks.family(table), RocksDatabase::readOptions, fromKey, toKey, limit);
+  }
+
+  /** The same for any family, at the moment that the options have. */
+  List<Row> range(
+      Function<RocksDatabase, ColumnFamilyHandle> family,
+      Function<RocksDatabase, ReadOptions> moment, byte[] fromKey, byte[] toKey, int limit) {
     checkLimit(limit);
     if (KeyOrder.compare(fromKey, toKey) >= 0) {
       return List.of();
     }
     return within(
-        table,
+        family,
+        moment,
         fromKey,
         toKey,
         rows -> {
@@ -123,16 +134,16 @@ final class CommittedRows implements TableReads {
    *
    * @param toKey exclusive
    */
-  private <T> T within(Table table, byte[] fromKey, byte[] toKey, Function<RocksIterator, T> read) {
+  private <T> T within(Function<RocksDatabase, ColumnFamilyHandle> family, Function<RocksDatabase, ReadOptions> moment, byte[] fromKey, byte[] toKey, Function<RocksIterator, T> read) {
     return reading(
         rocks -> {
           try (var lower = new Slice(fromKey);
               var upper = new Slice(toKey);
               var options =
-                  new ReadOptions(rocks.readOptions())
+                  new ReadOptions(moment.apply(rocks))
                       .setIterateLowerBound(lower)
                       .setIterateUpperBound(upper);
-              RocksIterator rows = rocks.db().newIterator(rocks.family(table), options)) {
+              RocksIterator rows = rocks.db().newIterator(family.apply(rocks), options)) {
             T found = read.apply(rows);
             rows.status();
             return found;

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.store;
 
+import org.rocksdb.ColumnFamilyHandle;
 import io.keelmq.broker.state.table.TableReads.Row;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,19 +38,7 @@ public final class LocalRows {
    * @param toKey exclusive
    */
   public List<Row> range(byte[] fromKey, byte[] toKey, int limit) {
-    return store.reading(
-        rocks -> {
-          var found = new ArrayList<Row>();
-          try (var end = new Slice(toKey);
-              var options = new ReadOptions().setIterateUpperBound(end);
-              RocksIterator rows = rocks.db().newIterator(options)) {
-            for (rows.seek(fromKey); rows.isValid() && found.size() < limit; rows.next()) {
-              found.add(new Row(rows.key(), rows.value()));
-            }
-            rows.status();
-          }
-          return found;
-        });
+    return store.range(LocalRows::family, RocksDatabase::readOptions, fromKey, toKey, limit);
   }
 
   /**
@@ -81,6 +70,10 @@ public final class LocalRows {
   /** Whether a writer that can wait must do so until the store is flushed. */
   public boolean flushDue() {
     return unflushedBytes.get() >= RocksOptions.FLUSH_BYTES / 4;
+  }
+
+  static ColumnFamilyHandle family(RocksDatabase rocks) {
+    return rocks.db().getDefaultColumnFamily();
   }
 
   boolean flushOverdue() {

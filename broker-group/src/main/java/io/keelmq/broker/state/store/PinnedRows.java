@@ -1,5 +1,7 @@
 package io.keelmq.broker.state.store;
 
+import java.util.List;
+import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Table;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -32,6 +34,16 @@ public final class PinnedRows implements AutoCloseable {
    */
   public Optional<byte[]> read(Table table, byte[] from, RowVisitor visitor) {
     return read(table, found -> found.seek(from), RocksIterator::next, visitor);
+  }
+
+  /** See {@link TableReads#range}. Throws like {@link #read}. */
+  public List<TableReads.Row> range(Table table, byte[] fromKey, byte[] toKey, int limit) {
+    return rows.range(rocks -> rocks.family(table), rocks -> rocks.readOptions(pin), fromKey, toKey, limit);
+  }
+
+  /** The same for the {@link LocalRows}. */
+  public List<TableReads.Row> local(byte[] fromKey, byte[] toKey, int limit) {
+    return rows.range(LocalRows::family, rocks -> rocks.readOptions(pin), fromKey, toKey, limit);
   }
 
   /** Like {@link #read}, in descending order. An empty key stands for the end of the table. */

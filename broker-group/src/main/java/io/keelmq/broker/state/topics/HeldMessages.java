@@ -532,7 +532,7 @@ public final class HeldMessages {
   }
 
   /** The stored bytes of a run that has no offset yet. */
-  static StoredRun stored(HeldId id, HeldRow row) {
+  public static StoredRun stored(HeldId id, HeldRow row) {
     BodyAddress address = row.address(id);
     return new StoredRun(
         Reply.Stored.HELD,

@@ -103,7 +103,7 @@ class RowLedgerModelTest {
 
   private void compare(LedgerStore replica) {
     List<BodyRow> rows = new RowPass().next(replica.store, Integer.MAX_VALUE);
-    long needed = replica.ledger.neededFrom().orElseThrow();
+    long needed = replica.ledger.neededFrom(0).orElseThrow();
     assertTrue(rows.stream().allMatch(row -> row.address().logIndex() >= needed), "seed " + seed);
 
     replica.unwrittenEntries = 0;

@@ -54,7 +54,7 @@ class RowLedgerTest {
     replica.catchUp();
 
     replica.crash();
-    assertEquals(Optional.of(2L), replica.ledger.neededFrom());
+    assertEquals(Optional.of(2L), replica.ledger.neededFrom(0));
     replica.catchUp();
     assertEquals(Optional.of(350L), replica.ledger.queueBytes(1, 0));
 
@@ -69,7 +69,7 @@ class RowLedgerTest {
     replica.catchUpAsReleased();
 
     replica.ledger.countMore(30);
-    assertEquals(Optional.empty(), replica.ledger.neededFrom());
+    assertEquals(Optional.empty(), replica.ledger.neededFrom(0));
     replica.store.flushAndWait();
     replica.crash();
     replica.ledger.countMore(6);
@@ -84,7 +84,7 @@ class RowLedgerTest {
     replica.catchUp();
     replica.store.observe(replica.ledger);
 
-    assertEquals(Optional.empty(), replica.ledger.neededFrom());
+    assertEquals(Optional.empty(), replica.ledger.neededFrom(0));
     replica.countAll();
     assertEquals(Optional.of(310L), replica.ledger.queueBytes(1, 0));
   }

@@ -67,7 +67,7 @@ class SteadyHourTest {
       for (Table table : Table.values()) {
         counts.merge("rows of " + table, (long) script.tables.rows(table), Math::max);
       }
-      long entries = script.log.size() - replica.ledger.neededFrom().orElseThrow();
+      long entries = script.log.size() - replica.ledger.neededFrom(0).orElseThrow();
       counts.merge("needed segments", entries / replica.segmentEntries, Math::max);
       var tallies = replica.store.local().range(new byte[] {'A'}, new byte[] {'Z' + 1}, 10_000);
       counts.merge("rows of the ledger", (long) tallies.size(), Math::max);

@@ -84,6 +84,7 @@ class LogRetentionRacesTest {
             log,
             store,
             ledger,
+            () -> 0,
             store::flush,
             new StateView(store.committed()),
             snapshots,

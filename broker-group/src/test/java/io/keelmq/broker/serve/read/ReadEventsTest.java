@@ -56,7 +56,7 @@ class ReadEventsTest {
   }
 
   private ReadBatch batch(ReadCursor cursor, LongFunction<String> topicNames) {
-    StoredRun run = ReadEvents.nextRun(cursor, 1_000);
+    StoredRun run = ReadEvents.nextRun(cursor, 1_000, index -> Optional.empty());
     return ReadEvents.batch(cursor, run, run.storedIn(entry), 1_000, topicNames);
   }
 

@@ -170,7 +170,7 @@ class RetriesTest {
     done(retry("t", 2, 1));
     var row = script.tables.range(Table.HELD, new byte[0], new byte[] {1}, 1).get(0);
     var held = BodyAddresses.held(row.key(), row.value());
-    assertEquals(original.address(), held.address());
+    assertEquals(original.address(), held.run().address());
 
     expect(
         Reply.Done.class,
@@ -178,7 +178,7 @@ class RetriesTest {
             TestCommands.placedRelocation(
                 List.of(
                     TestCommands.copy(
-                        held.address(), 700, held.bytes(), List.of(), List.of(held.key()))))));
+                        held.run().address(), 700, held.run().storedBytes(), List.of(), List.of(held.key()))))));
     var copy = new BodyAddress(script.state().applied().index(), 700);
 
     passTo(1_000);

@@ -1,0 +1,161 @@
+package io.keelmq.broker.replica.archive;
+
+import io.keelmq.broker.archive.ArchiveException;
+import io.keelmq.broker.archive.ArchiveObject;
+import io.keelmq.broker.state.rows.ArchiveRows;
+import io.keelmq.v1.log.ArchivedObject;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.io.IOException;
+import java.util.function.LongSupplier;
+import io.keelmq.broker.MessageLog;
+import java.util.Optional;
+import io.keelmq.broker.state.model.RunChecksum;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.table.TableReads;
+/**
+ * A replica's log, continued below its first segment by the archive. A failure of the archive makes
+ * runs absent, and is never reported as damage of this replica. Thread-safe.
+ */
+public final class ArchivedLog implements MessageLog {
+  static final String NO_URL = "the group has an archive, but this broker has no archive.url";
+
+  final Optional<ArchiveAccess> access;
+  final Troubles troubles = new Troubles();
+
+  private final MessageLog local;
+  private final LongSupplier firstLocalIndex;
+  private final ArchiveRows rows;
+
+  private volatile ObjectList known = ObjectList.EMPTY;
+
+  public ArchivedLog(
+      MessageLog local,
+      LongSupplier firstLocalIndex,
+      TableReads rows,
+      Optional<ArchiveAccess> access) {
+    this.local = local;
+    this.firstLocalIndex = firstLocalIndex;
+    this.rows = new ArchiveRows(rows);
+    this.access = access;
+  }
+
+  @Override
+  public Optional<ByteBuffer> recordsInMemory(StoredRun run) {
+    return local.recordsInMemory(run);
+  }
+
+  @Override
+  public Optional<ByteBuffer> entry(long index) {
+    return local.entry(index);
+  }
+
+  @Override
+  public Optional<ByteBuffer> records(StoredRun run) {
+    return isLocal(run.logIndex()) ? local.records(run) : MessageLog.super.records(run);
+  }
+
+  @Override
+  public Optional<ByteBuffer> stored(StoredRun run) {
+    return isLocal(run.logIndex())
+        ? local.stored(run)
+        : list().objectOf(run.logIndex()).flatMap(object -> fetched(object, run));
+  }
+
+  @Override
+  public boolean isArchived(long index) {
+    return !isLocal(index) && index < list().endIndex();
+  }
+
+  @Override
+  public Optional<String> archiveFailure(long index) {
+    if (!isArchived(index)) {
+      return Optional.empty();
+    }
+    return access.isEmpty()
+        ? Optional.of(NO_URL)
+        : list().objectOf(index).flatMap(troubles::readFailure);
+  }
+
+  /** The objects, as far as this replica has applied the log. */
+  ObjectList list() {
+    ObjectList last = known;
+    ObjectList now = last.updatedFrom(rows);
+    if (now.version() != last.version()) {
+      known = now;
+    }
+    return now;
+  }
+
+  /** Like {@link #stored} for the run of a row, but it waits for the archive. */
+  ByteBuffer await(StoredRun run) throws IOException {
+    Optional<ByteBuffer> here = local.stored(run);
+    if (here.isPresent()) {
+      return here.get();
+    }
+    ArchivedObject object =
+        list()
+            .objectOf(run.logIndex())
+            .orElseThrow(() -> new IOException("entry " + run.logIndex() + " has left the log"));
+    try {
+      return read(object, run).join();
+    } catch (CompletionException e) {
+      troubles.readFailed(object, ArchiveException.of(e));
+      throw ArchiveException.of(e);
+    }
+  }
+
+  private boolean isLocal(long index) {
+    return index >= firstLocalIndex.getAsLong();
+  }
+
+  private Optional<ByteBuffer> fetched(ArchivedObject object, StoredRun run) {
+    if (access.isEmpty()) {
+      return Optional.empty();
+    }
+    Arrivals arrivals = access.get().arrivals;
+    var key = new Arrivals.Key(object.getName(), run.address(), run.storedBytes());
+    Optional<ByteBuffer> arrived = arrivals.take(key);
+    if (arrived.isPresent()) {
+      return arrived;
+    }
+    CompletableFuture<ByteBuffer> read = read(object, run);
+    if (read.isDone() && !read.isCompletedExceptionally()) {
+      return Optional.of(read.join());
+    }
+    read.whenComplete(
+        (body, failure) -> {
+          if (failure == null) {
+            troubles.wasRead(object);
+            arrivals.offer(key, body);
+          } else {
+            troubles.readFailed(object, ArchiveException.of(failure));
+          }
+        });
+    return Optional.empty();
+  }
+
+  private CompletableFuture<ByteBuffer> read(ArchivedObject object, StoredRun run) {
+    return access
+        .orElseThrow()
+        .reader
+        .read(ObjectList.inStore(object), run.address(), run.storedBytes(), this::successor)
+        .thenApply(body -> checked(object, run, body));
+  }
+
+  private static ByteBuffer checked(ArchivedObject object, StoredRun run, ByteBuffer body) {
+    if (run.checksum().isPresent() && run.checksum().getAsInt() != RunChecksum.of(body)) {
+      throw new CompletionException(
+          ArchiveException.damaged(
+              object.getName(), "the body at " + run.address() + " lacks the checksum of its row"));
+    }
+    return body;
+  }
+
+  private Optional<ArchiveObject> successor(ArchiveObject object) {
+    return ObjectFolder.fromIndexOf(object.name())
+        .map(known.byFirstIndex()::higherEntry)
+        .map(next -> ObjectList.inStore(next.getValue()));
+  }
+}

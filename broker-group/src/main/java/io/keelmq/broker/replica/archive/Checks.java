@@ -1,0 +1,107 @@
+package io.keelmq.broker.replica.archive;
+
+import io.keelmq.broker.archive.ArchiveException;
+import io.keelmq.v1.log.ArchivedObject;
+import java.time.Duration;
+import io.keelmq.failpoint.Failpoint;
+import java.io.IOException;
+import io.keelmq.broker.archive.ObjectCheck;
+import io.keelmq.broker.archive.ObjectIndex;
+import java.util.Optional;
+/**
+ * Compares objects with this replica's own rows, and decides up to where it may delete its
+ * segments. Owned by the archiver's thread, but any thread may call {@link #problemOf} and {@link
+ * #checkedIndex}.
+ */
+final class Checks {
+  /** An operator may have restored a damaged object. */
+  private static final Duration RECHECK = Duration.ofMinutes(10);
+
+  private final Group group;
+
+  private volatile long checkedIndex;
+  private long recheckedMillis;
+
+  Checks(Group group) {
+    this.group = group;
+  }
+
+  /** No body in an earlier entry needs this replica's log. */
+  long checkedIndex() {
+    return checkedIndex;
+  }
+
+  /** Checks the objects that readers have failed on, and those that replace local segments. */
+  void run() throws IOException {
+    ObjectList list = group.list();
+    Troubles troubles = group.troubles();
+    troubles.keepOnly(list);
+    for (ArchivedObject object : troubles.suspects()) {
+      troubles.checked(object, problemOf(object));
+    }
+    if (group.isOlder(recheckedMillis, RECHECK)) {
+      recheckedMillis = group.host().logTimeMillis();
+      for (ArchivedObject object : troubles.damaged()) {
+        troubles.checked(object, problemOf(object));
+      }
+    }
+
+    checkedIndex = Math.max(checkedIndex, Math.min(group.log().physicalFirst(), list.endIndex()));
+    for (ArchivedObject object : list.from(checkedIndex)) {
+      if (troubles.damaged().contains(object) || group.log().last() < object.getToIndex()) {
+        return;
+      }
+      // The leader has read every byte, so the index is enough.
+      Optional<String> problem = problemIn(() -> requireCovered(object, checkedIndex));
+      if (problem.isPresent()) {
+        troubles.checked(object, problem);
+        return;
+      }
+      Failpoint.ARCHIVE_CHECKED.hit();
+      checkedIndex = object.getToIndex();
+    }
+  }
+
+  /**
+   * Reads a whole object.
+   *
+   * @return empty if it is sound, and has the body of each row in its range
+   * @throws IOException if the store does not answer
+   */
+  Optional<String> problemOf(ArchivedObject object) throws IOException {
+    return problemIn(
+        () -> {
+          ObjectCheck.verify(group.store(), ObjectList.inStore(object));
+          requireCovered(object, object.getFromIndex());
+        });
+  }
+
+  /**
+   * @param fromIndex may be before the object, where no row must be left
+   */
+  private void requireCovered(ArchivedObject object, long fromIndex) throws IOException {
+    ObjectIndex index = ObjectIndex.fetch(group.store(), ObjectList.inStore(object));
+    group
+        .bodies()
+        .visit(
+            fromIndex,
+            object.getToIndex(),
+            body -> {
+              if (!index.contains(body.run().address(), body.run().storedBytes())) {
+                throw ArchiveException.damaged(object.getName(), "it lacks " + body);
+              }
+            });
+  }
+
+  private static Optional<String> problemIn(Archiver.Task check) throws IOException {
+    try {
+      check.run();
+      return Optional.empty();
+    } catch (ArchiveException e) {
+      if (e.kind() == ArchiveException.Kind.UNAVAILABLE) {
+        throw e;
+      }
+      return Optional.of(e.getMessage());
+    }
+  }
+}

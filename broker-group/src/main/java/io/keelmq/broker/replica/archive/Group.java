@@ -1,0 +1,81 @@
+package io.keelmq.broker.replica.archive;
+
+import io.keelmq.v1.log.ChangeArchive;
+import io.keelmq.broker.state.model.Commands;
+import java.time.Duration;
+import java.util.List;
+import io.keelmq.broker.replica.retention.LiveBodies;
+import io.keelmq.v1.log.LogCommand;
+import io.keelmq.broker.archive.ObjectStore;
+import java.util.Optional;
+import java.nio.file.Path;
+import io.keelmq.broker.Proposal;
+import io.keelmq.broker.ProposalOutcome;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.raftlog.SegmentedLog;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.rows.ArchiveRows;
+
+/**
+ * What the parts of an {@link Archiver} share. Owned by its thread.
+ *
+ * @param work a folder for the object that is being written
+ */
+record Group(
+    Archiver.Host host,
+    ObjectFolder folder,
+    ArchiveAccess access,
+    ArchivedLog messages,
+    SegmentedLog log,
+    StateView state,
+    LiveBodies bodies,
+    Path work) {
+
+  /** This replica has lost its leadership, or is closing. The next leader finds what is left. */
+  static final class Abandoned extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Abandoned(String why) {
+      super(why);
+    }
+  }
+
+  ObjectList list() {
+    return messages.list();
+  }
+
+  ObjectStore store() {
+    return access.store;
+  }
+
+  Troubles troubles() {
+    return messages.troubles;
+  }
+
+  /** Like every deletion by age, it counts only the time that the timeline has confirmed. */
+  boolean isOlder(long logMillis, Duration age) {
+    return state.timeline().isExpired(logMillis, age.toMillis(), host.logTimeMillis());
+  }
+
+  void requireLeadership() {
+    if (!host.leads()) {
+      throw new Abandoned("this replica is not the leader");
+    }
+  }
+
+  /** Returns when the command is applied here. */
+  void apply(LogCommand command) {
+    requireLeadership();
+    ProposalOutcome outcome =
+        host.propose(new Proposal(Optional.empty(), command, List.of(), ignored -> {}));
+    if (!(outcome instanceof ProposalOutcome.Applied applied
+        && applied.reply() instanceof Reply.Done)) {
+      throw new Abandoned(outcome.toString());
+    }
+  }
+
+  /** Changes the archive, unless it has changed since this list was read. */
+  void change(ObjectList list, ChangeArchive.Builder change) {
+    apply(Commands.of(change.setVersion(list.version())));
+  }
+}

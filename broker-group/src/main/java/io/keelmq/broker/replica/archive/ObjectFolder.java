@@ -1,0 +1,45 @@
+package io.keelmq.broker.replica.archive;
+
+import io.keelmq.v1.log.ArchivedObject;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.concurrent.ThreadLocalRandom;
+/**
+ * The folder of a group's own objects in the store. A restored cluster has another id, so the
+ * objects of its source are outside its folder, and it never deletes them.
+ */
+public record ObjectFolder(String clusterId, String brokerGroup) {
+  private static final Pattern NAME = Pattern.compile("/(\\d{12})-(\\d{1,18})-\\p{XDigit}{16}\\.keel[^/]*$");
+
+  String path() {
+    return clusterId + "/" + brokerGroup;
+  }
+
+  /**
+   * A name that no other attempt has.
+   *
+   * @param version the only version of the archive at which the object can be added
+   */
+  String newName(long version, long fromIndex) {
+    long attempt = ThreadLocalRandom.current().nextLong();
+    return String.format(Locale.ROOT, "%s/%012d-%d-%016x.keel", path(), version, fromIndex, attempt);
+  }
+
+  boolean owns(ArchivedObject object) {
+    return object.getName().startsWith(path() + "/");
+  }
+
+  /** Empty for a name that no broker has made. */
+  static Optional<Long> versionOf(String name) {
+    return number(name, 1);
+  }
+
+  static Optional<Long> fromIndexOf(String name) {
+    return number(name, 2);
+  }
+
+  private static Optional<Long> number(String name, int position) {
+    return NAME.matcher(name).results().findFirst().map(parts -> Long.valueOf(parts.group(position)));
+  }
+}

@@ -1,0 +1,67 @@
+package io.keelmq.broker.replica.archive;
+
+import io.keelmq.broker.archive.ArchiveException;
+import io.keelmq.v1.log.ChangeArchive;
+import io.keelmq.failpoint.Failpoint;
+import java.util.HashSet;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import io.keelmq.broker.archive.ObjectStore;
+import io.keelmq.broker.state.rows.ArchiveRows.Retired;
+
+/**
+ * Deletes the objects in the group's folder that are not in its rows, and never will be: forgotten
+ * ones, and those of interrupted uploads. An object can only be added at the version in its name.
+ * So rows of a later version decide that, even those of a leader that was replaced.
+ *
+ * <p>Owned by the archiver's thread.
+ */
+final class Sweep {
+  private static final Logger LOG = LoggerFactory.getLogger(Sweep.class);
+
+  private final Group group;
+
+  private boolean isRequested = true;
+
+  Sweep(Group group) {
+    this.group = group;
+  }
+
+  void request() {
+    isRequested = true;
+  }
+
+  void runIfRequested() throws ArchiveException {
+    if (isRequested && sweep(group.list())) {
+      // This thread has no upload under way. An earlier one, whoever made it, ends with the version.
+      group.change(group.list(), ChangeArchive.newBuilder());
+      sweep(group.list());
+    }
+    isRequested = false;
+  }
+
+  /** Returns whether an object is left that could still be added. */
+  private boolean sweep(ObjectList list) throws ArchiveException {
+    var known = new HashSet<String>();
+    list.objects().forEach(object -> known.add(object.getName()));
+    list.retired().stream().map(Retired::name).forEach(known::add);
+    boolean isUndecided = false;
+    String folder = group.folder().path();
+    for (List<ObjectStore.Listed> page = group.store().list(folder, "");
+        !page.isEmpty();
+        page = group.store().list(folder, page.get(page.size() - 1).name())) {
+      for (ObjectStore.Listed found : page) {
+        long version = ObjectFolder.versionOf(found.name()).orElse(Long.MAX_VALUE);
+        isUndecided |= version == list.version();
+        if (version < list.version() && !known.contains(found.name())) {
+          group.requireLeadership();
+          group.store().delete(found.name());
+          Failpoint.ARCHIVE_DELETED.hit();
+          LOG.info("deleted an object of the archive, object={}", found.name());
+        }
+      }
+    }
+    return isUndecided;
+  }
+}
