@@ -43,9 +43,9 @@ public interface MessageLog {
   }
 
   /**
-   * Whether an entry has left the local log for the archive. {@link #entry} is absent then. Its runs
-   * are absent until they are fetched: a read starts that, and never waits for it. A fetch can take
-   * any time, so the caller must try again for as long as a row has the run.
+   * Whether an entry has left the local log for the archive. {@link #entry} is absent then. Its
+   * runs are absent until they are fetched: a read starts that, and never waits for it. A fetch can
+   * take any time, so the caller must try again for as long as a row has the run.
    */
   default boolean isArchived(long index) {
     return false;

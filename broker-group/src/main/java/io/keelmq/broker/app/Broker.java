@@ -1,9 +1,8 @@
 package io.keelmq.broker.app;
 
-import io.keelmq.broker.replica.archive.ArchiveAccess;
-import io.keelmq.broker.memory.MemoryUse;
 import com.google.common.base.Suppliers;
 import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.broker.memory.MemoryUse;
 import io.keelmq.broker.operate.peers.BlockingPoll;
 import io.keelmq.broker.operate.peers.LeaderBalancer;
 import io.keelmq.broker.operate.peers.LostReplicas;
@@ -11,6 +10,7 @@ import io.keelmq.broker.operate.peers.OlderBrokers;
 import io.keelmq.broker.operate.peers.RemovedReplicas;
 import io.keelmq.broker.operate.remoting.RemotingTools;
 import io.keelmq.broker.replica.Pulse;
+import io.keelmq.broker.replica.archive.ArchiveAccess;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.serve.access.AccessUpdates;
@@ -128,7 +128,10 @@ final class Broker {
     this.version = version;
     this.certificates =
         new Certificates(options.security().tls(), Identity.Role.BROKER, options.node());
-    this.archive = options.archive().map(its -> new ArchiveAccess(its, scheduler, memory.share(MemoryUse.ARCHIVE)));
+    this.archive =
+        options
+            .archive()
+            .map(its -> new ArchiveAccess(its, scheduler, memory.share(MemoryUse.ARCHIVE)));
     this.groups =
         new HostedReplicas(
             new BrokerProcess(

@@ -1,10 +1,9 @@
 package io.keelmq.broker.app;
 
-import io.keelmq.broker.replica.archive.ArchiveAccess;
-import java.util.Optional;
 import io.keelmq.access.ClusterSecret;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.replica.Pulse;
+import io.keelmq.broker.replica.archive.ArchiveAccess;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.server.Dialer;
 import io.keelmq.server.Metrics;
@@ -12,6 +11,7 @@ import io.keelmq.server.Scheduler;
 import io.keelmq.server.Shutdown;
 import io.keelmq.server.Timing;
 import io.keelmq.server.tls.Certificates;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**

@@ -1,10 +1,10 @@
 package io.keelmq.broker.archive;
 
-import java.net.URL;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.server.Settings;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URL;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +23,8 @@ import java.util.regex.Pattern;
  * @param grace how long an object stays after its last message was deleted
  * @param store creates the store, which the caller closes. This makes no connection
  */
-public record ArchiveOptions(String url, Optional<Duration> after, Duration grace, Supplier<ObjectStore> store) {
+public record ArchiveOptions(
+    String url, Optional<Duration> after, Duration grace, Supplier<ObjectStore> store) {
   private static final String URL = "archive.url";
   private static final String AFTER = "archive.after";
   private static final String GRACE = "archive.grace";
@@ -45,7 +46,10 @@ public record ArchiveOptions(String url, Optional<Duration> after, Duration grac
               AFTER,
               "",
               "Age at which messages move to archive.url. Without it, the archive is read but does not grow."),
-          Settings.key(GRACE, "1d", "How long an object stays when no message needs it. Older backups may lack archived messages."),
+          Settings.key(
+              GRACE,
+              "1d",
+              "How long an object stays when no message needs it. Older backups may lack archived messages."),
           Settings.key(
               ENDPOINT, "", "URL of the S3 service, such as https://s3.eu-west-1.amazonaws.com."),
           Settings.key(REGION, "us-east-1", "Region of the bucket."),

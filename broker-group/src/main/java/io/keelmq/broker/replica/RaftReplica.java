@@ -1,15 +1,6 @@
 package io.keelmq.broker.replica;
 
-import io.keelmq.v1.ArchiveStatus;
-import io.keelmq.broker.replica.archive.ArchivedLog;
-import io.keelmq.broker.ReplicaControl.DiskTrouble;
-import io.keelmq.broker.ReplicaControl.Plan;
-import io.keelmq.broker.ReplicaControl.Refused;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
-import io.keelmq.broker.ReplicaControl.SnapshotStatus;
-import io.keelmq.rocketmq.v2.Status;
-import io.keelmq.v1.VerifyArchiveRequest;
-import io.keelmq.v1.VerifyArchiveResponse;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.Membership;
 import io.keelmq.broker.MessageLog;
@@ -18,9 +9,14 @@ import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
+import io.keelmq.broker.ReplicaControl.DiskTrouble;
+import io.keelmq.broker.ReplicaControl.Plan;
+import io.keelmq.broker.ReplicaControl.Refused;
+import io.keelmq.broker.ReplicaControl.SnapshotStatus;
 import io.keelmq.broker.RowEvidence;
 import io.keelmq.broker.SnapshotCopy;
 import io.keelmq.broker.Unreachable;
+import io.keelmq.broker.replica.archive.ArchivedLog;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity.Stage;
 import io.keelmq.broker.replica.datadir.ReserveFile;
@@ -37,8 +33,12 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.failpoint.Failpoint;
+import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.tls.TlsOptions;
+import io.keelmq.v1.ArchiveStatus;
+import io.keelmq.v1.VerifyArchiveRequest;
+import io.keelmq.v1.VerifyArchiveResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -143,7 +143,11 @@ public final class RaftReplica implements Replica, ReplicaControl {
             new Replies(options.name(), options.scheduler()),
             terms,
             messages,
-            new ArchivedLog(messages, folder.log()::physicalFirst, folder.store().committed(), options.archive()),
+            new ArchivedLog(
+                messages,
+                folder.log()::physicalFirst,
+                folder.store().committed(),
+                options.archive()),
             timer,
             restorer,
             new PeerPolicy(options.secret(), options.dataFolder(), options.disk()),
@@ -441,7 +445,9 @@ public final class RaftReplica implements Replica, ReplicaControl {
 
   @Override
   public CompletableFuture<VerifyArchiveResponse> verifyArchive(VerifyArchiveRequest request) {
-    return running().map(now -> now.snapshots().archive.verify(request)).orElseGet(RaftReplica::notRunning);
+    return running()
+        .map(now -> now.snapshots().archive.verify(request))
+        .orElseGet(RaftReplica::notRunning);
   }
 
   @Override

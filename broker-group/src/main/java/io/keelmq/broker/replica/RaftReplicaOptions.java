@@ -1,11 +1,10 @@
 package io.keelmq.broker.replica;
 
-import io.keelmq.broker.replica.archive.ArchiveAccess;
-import java.util.Optional;
 import io.keelmq.access.ClusterSecret;
 import io.keelmq.broker.PeerClocks;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.memory.MemoryBudget;
+import io.keelmq.broker.replica.archive.ArchiveAccess;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
 import io.keelmq.broker.replica.datadir.ScrubPolicy;
 import io.keelmq.broker.replica.datadir.StorageLimits;
@@ -23,6 +22,7 @@ import io.keelmq.server.tls.Certificates;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;

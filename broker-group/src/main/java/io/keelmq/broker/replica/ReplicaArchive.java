@@ -1,26 +1,26 @@
 package io.keelmq.broker.replica;
 
-import io.keelmq.v1.ArchiveStatus;
-import io.keelmq.broker.replica.archive.Archiver;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.util.concurrent.ExecutorService;
-import io.keelmq.broker.replica.membership.LeadershipView;
-import org.slf4j.event.Level;
-import io.keelmq.broker.replica.retention.LiveBodies;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import io.keelmq.broker.replica.archive.ObjectFolder;
-import java.util.Optional;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
-import java.util.concurrent.RejectedExecutionException;
 import io.keelmq.broker.ReplicaControl;
-import java.util.concurrent.TimeUnit;
+import io.keelmq.broker.ReplicaControl.Refused;
+import io.keelmq.broker.replica.archive.Archiver;
+import io.keelmq.broker.replica.archive.ObjectFolder;
+import io.keelmq.broker.replica.membership.LeadershipView;
+import io.keelmq.broker.replica.retention.LiveBodies;
+import io.keelmq.v1.ArchiveStatus;
 import io.keelmq.v1.VerifyArchiveRequest;
 import io.keelmq.v1.VerifyArchiveResponse;
-import io.keelmq.broker.ReplicaControl.Refused;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** The {@link Archiver} of a running replica, with its threads. Thread-safe. */
 final class ReplicaArchive implements Archiver.Host {
@@ -120,7 +120,9 @@ final class ReplicaArchive implements Archiver.Host {
           () -> {
             try {
               result.complete(
-                  archiver.orElseThrow(() -> refused("this broker has no archive.url")).verify(request));
+                  archiver
+                      .orElseThrow(() -> refused("this broker has no archive.url"))
+                      .verify(request));
             } catch (Refused | RuntimeException e) {
               result.completeExceptionally(e);
             }

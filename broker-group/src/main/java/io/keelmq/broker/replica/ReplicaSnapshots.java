@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica;
 
-import io.keelmq.broker.replica.retention.LiveBodies;
 import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import io.keelmq.broker.ReplicaControl.SnapshotStatus;
@@ -12,6 +11,7 @@ import io.keelmq.broker.replica.membership.LeadershipView;
 import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.replica.retention.DeadBytes;
 import io.keelmq.broker.replica.retention.LeaderRetention;
+import io.keelmq.broker.replica.retention.LiveBodies;
 import io.keelmq.broker.replica.retention.LogRetention;
 import io.keelmq.broker.replica.retention.RowLedger;
 import io.keelmq.broker.replica.snapshot.OpenSnapshot;
@@ -84,8 +84,13 @@ final class ReplicaSnapshots {
         new ReplicaDiskSpace(options, parts, leadership, disk, group, counters)
             .retention(folder, ledger, dead, commands.proposer::propose, thread);
     this.archive =
-        new ReplicaArchive(options, folder, parts, leadership,
-            new LiveBodies(folder.store(), ledger, parts.messages(), retention.counters()), commands.proposer::propose);
+        new ReplicaArchive(
+            options,
+            folder,
+            parts,
+            leadership,
+            new LiveBodies(folder.store(), ledger, parts.messages(), retention.counters()),
+            commands.proposer::propose);
     var logRetention =
         new LogRetention(
             folder.log(),

@@ -10,8 +10,12 @@ import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotMetaTable;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
+import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.raftlog.SegmentedLogOptions.Sync;
+import io.keelmq.testing.Progress;
 import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.RaiseFeatureLevel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -68,6 +72,14 @@ public final class SnapshotCluster implements AutoCloseable {
   SnapshotCluster beginQuiet() throws Exception {
     group.beginQuiet().createTopic();
     return this;
+  }
+
+  /** Raises the group to the newest feature level. No broker reports levels to these replicas. */
+  void raiseLevel() {
+    for (int level = LevelRange.FIRST + 1; level <= LevelRange.NEWEST; level++) {
+      group.apply(
+          Commands.of(RaiseFeatureLevel.newBuilder().setLevel(level).setSoftwareVersion("test")));
+    }
   }
 
   /** Sends {@code count} more messages, each in its own entry. */
@@ -137,14 +149,15 @@ public final class SnapshotCluster implements AutoCloseable {
   String bodyAt(RaftReplica replica, long offset) {
     var topic = replica.state().topic(TOPIC).orElseThrow();
     var run = replica.state().runs(topic.id(), 0, offset, 1).get(0);
-    Optional<ByteBuffer> found = replica.log().entry(run.logIndex());
-    while (found.isEmpty()) {
-      // The entry is applied, but not written to this disk yet.
-      group.until(() -> replica.log().entry(run.logIndex()).isPresent());
-      found = replica.log().entry(run.logIndex());
-    }
+    // The entry may be applied but not written to this disk yet, or be in the archive.
+    ByteBuffer found =
+        replica
+            .log()
+            .stored(run)
+            .orElseGet(
+                () -> Progress.until(() -> replica.log().stored(run), Optional::isPresent).get());
     byte[] record = new byte[run.bytes()];
-    found.get().slice(run.position(), run.bytes()).get(record);
+    found.get(record);
     return new String(record, 1, record.length - 1, StandardCharsets.UTF_8);
   }
 

@@ -29,7 +29,8 @@ enum Action {
   PURGE(1),
   PAUSE(1),
   CONVERT(1),
-  SHORTEN_RETENTION(1);
+  SHORTEN_RETENTION(1),
+  STOP_ARCHIVE(1);
 
   /** The parts of a run that actions use. */
   record Parts(Cluster cluster, Applications applications, Changes changes, Monitor monitor) {}
@@ -67,6 +68,7 @@ enum Action {
       case CHANGE_LEADER -> run.cluster().changeLeader();
       case STALL_REPLICA -> run.cluster().stallReplica();
       case BREAK_CALL -> run.cluster().network().breakAnyCall();
+      case STOP_ARCHIVE -> run.cluster().archive().goDown();
       case CUT_LINK -> run.cluster().cutLink();
       case CRASH_BROKER -> run.cluster().crashBroker();
     }

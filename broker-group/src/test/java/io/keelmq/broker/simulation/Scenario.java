@@ -164,6 +164,13 @@ record Scenario(
         Tampering.NONE);
   }
 
+  /** The same with nearly all bodies in an archive, whose store is sometimes down. */
+  Scenario archived() {
+    Set<Action> more = EnumSet.of(Action.STOP_ARCHIVE);
+    more.addAll(actions);
+    return new Scenario(more, omitsActions, rates, habits, promises, tampering);
+  }
+
   Scenario without(Action... omitted) {
     Set<Action> rest = EnumSet.copyOf(actions);
     List.of(omitted).forEach(rest::remove);

@@ -75,6 +75,9 @@ final class Simulation {
 
   private void setUp() {
     applications.subscriptions().forEach(Subscription::keepQueueOrder);
+    if (scenario.actions().contains(Action.STOP_ARCHIVE)) {
+      cluster.archive().turnOn();
+    }
     cluster.start(LevelRange.NEWEST);
     pass(CHECK_EVERY);
     changes.addFirstGroups();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.keelmq.broker.simulation.cluster.Cluster;
 import io.keelmq.broker.simulation.oracle.Promise;
 import io.keelmq.testing.Seeds;
+import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +62,15 @@ class SimulationTest {
   @MethodSource("fewSeeds")
   void sharesTheRetentionOfDeadLetters(long seed) {
     Runs.pass(Scenario.deadLetters(), seed, "sharesTheRetentionOfDeadLetters");
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("fewSeeds")
+  void keepsPromisesWithAnArchive(long seed) {
+    for (var scenario : List.of(Scenario.everything(), Scenario.remoting(), Scenario.pops())) {
+      Simulation run = Runs.pass(scenario.archived(), seed, "keepsPromisesWithAnArchive");
+      assertTrue(run.cluster().archive().bodiesRead() > 0);
+    }
   }
 
   /** The first seed has found a second copy. */

@@ -1,32 +1,45 @@
 package io.keelmq.chaos.kills;
 
+import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.ReplicaControl.Refused;
+import io.keelmq.broker.archive.ArchiveOptions;
+import io.keelmq.broker.archive.FileStore;
+import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.replica.RaftReplicaOptions;
+import io.keelmq.broker.replica.archive.ArchiveAccess;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.common.HostPort;
+import io.keelmq.local.Waiting;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.server.Scheduler;
+import io.keelmq.v1.log.AdvanceTime;
+import io.keelmq.v1.log.DeleteTopic;
 import io.keelmq.v1.log.ProducerSequence;
 import io.keelmq.v1.log.PutTopic;
 import io.keelmq.v1.log.RaiseFeatureLevel;
 import io.keelmq.v1.log.RunHeader;
 import io.keelmq.v1.log.SendMessages;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 
 /** The only replica of a group, with the smallest possible segments. For one thread. */
 final class OneReplica extends LoneReplica {
@@ -46,7 +59,18 @@ final class OneReplica extends LoneReplica {
   private final Plan plan;
 
   OneReplica(Path folder, int port) throws IOException, UnusableFolderException {
-    super(options(folder, port));
+    this(options(folder, port), port);
+  }
+
+  /** A replica that archives its messages within a second. */
+  OneReplica(Path folder, int port, ArchiveAccess archive)
+      throws IOException, UnusableFolderException {
+    this(archiving(options(folder, port), archive), port);
+  }
+
+  private OneReplica(RaftReplicaOptions options, int port)
+      throws IOException, UnusableFolderException {
+    super(options);
     this.plan = plan(port, INCARNATION);
   }
 
@@ -68,6 +92,18 @@ final class OneReplica extends LoneReplica {
                 Duration.ZERO,
                 REST,
                 RetentionPolicy.DEFAULT.allowed()));
+  }
+
+  private static RaftReplicaOptions archiving(RaftReplicaOptions options, ArchiveAccess archive) {
+    return options.withArchive(archive).withTiming(options.timing().withRound(REST));
+  }
+
+  static ArchiveAccess archiveIn(Path bucket) throws IOException {
+    Files.createDirectories(bucket);
+    var options =
+        new ArchiveOptions(
+            "file://" + bucket, Optional.of(REST), REST, () -> new FileStore(bucket));
+    return new ArchiveAccess(options, Scheduler.SYSTEM, new MemoryShare(1 << 20));
   }
 
   static Plan plan(int port, int incarnation) {
@@ -95,9 +131,46 @@ final class OneReplica extends LoneReplica {
 
   /** Creates the topic whose messages expire; raises the group's level for it first. */
   void beginPassing() {
-    var raise = RaiseFeatureLevel.newBuilder().setLevel(Feature.RELOCATED_BODIES.level());
-    apply(Reply.class, Commands.of(raise.setSoftwareVersion("failpoints")));
+    raiseTo(Feature.RELOCATED_BODIES);
     createTopic(PASSING, PASSING_KEPT);
+  }
+
+  void raiseTo(Feature feature) {
+    for (int level = LevelRange.FIRST + 1; level <= feature.level(); level++) {
+      var raise = RaiseFeatureLevel.newBuilder().setLevel(level);
+      apply(Reply.class, Commands.of(raise.setSoftwareVersion("failpoints")));
+    }
+  }
+
+  void deletePassing() {
+    apply(Reply.class, Commands.of(DeleteTopic.newBuilder().setTopic(PASSING)));
+  }
+
+  /** Sends a message, and waits until the log has given it and all earlier ones to the archive. */
+  void sendToArchive(int number) {
+    send(number);
+    long topicId = replica().state().topic(TOPIC).orElseThrow().id();
+    long index = replica().state().runs(topicId, 0, number - 1, 1).get(0).logIndex();
+    require("archived", () -> replica().archiveStatus().orElseThrow().getEndIndex() > index);
+    for (int i = 0; i < 2; i++) {
+      apply(Reply.class, Commands.of(AdvanceTime.getDefaultInstance()));
+      snapshot();
+    }
+    require("deleted from the log", () -> replica().log().isArchived(index));
+  }
+
+  /** Waits until the store has exactly the objects that the rows need. */
+  void awaitNoOrphans(Path bucket) {
+    File own = bucket.resolve(plan.clusterId()).resolve(plan.brokerGroup()).toFile();
+    require(
+        "without orphans",
+        () -> own.list().length == replica().archiveStatus().orElseThrow().getObjects());
+  }
+
+  private void require(String what, BooleanSupplier condition) {
+    if (!Waiting.until(DEADLINE, condition::getAsBoolean)) {
+      throw new IllegalStateException("not " + what + ": " + replica().archiveStatus());
+    }
   }
 
   /** Sends a message that soon expires; numbered like those of {@link #send}. */
@@ -140,17 +213,20 @@ final class OneReplica extends LoneReplica {
     return problems;
   }
 
+  private Optional<ByteBuffer> read(StoredRun run) {
+    MessageLog log = replica().log();
+    var found = new AtomicReference<>(log.stored(run));
+    if (found.get().isEmpty() && log.isArchived(run.logIndex())) {
+      require("fetched", () -> found.updateAndGet(last -> log.stored(run)).isPresent());
+    }
+    return found.get();
+  }
+
   private Optional<ByteBuffer> body(long topicId, long offset) {
     Optional<StoredRun> lastRun = Optional.empty();
     while (true) {
       Optional<StoredRun> run = replica().state().runs(topicId, 0, offset, 1).stream().findFirst();
-      Optional<ByteBuffer> found =
-          run.flatMap(
-              at ->
-                  replica()
-                      .log()
-                      .entry(at.logIndex())
-                      .map(entry -> entry.slice(at.position(), at.bytes())));
+      Optional<ByteBuffer> found = run.flatMap(this::read);
       if (found.isPresent() || run.equals(lastRun)) {
         return found;
       }

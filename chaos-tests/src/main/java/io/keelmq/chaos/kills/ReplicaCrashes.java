@@ -31,6 +31,8 @@ public final class ReplicaCrashes extends CrashScenario {
           Failpoint.RELOCATION_PROPOSED,
           Failpoint.RELOCATED,
           Failpoint.LOG_FREED);
+  static final Set<Failpoint> ARCHIVING =
+      EnumSet.range(Failpoint.ARCHIVE_WRITTEN, Failpoint.ARCHIVE_DELETED);
   private static final Set<Failpoint> JOINING =
       EnumSet.of(Failpoint.INCARNATION_GIVEN, Failpoint.INCARNATION_TAKEN);
 
@@ -42,6 +44,7 @@ public final class ReplicaCrashes extends CrashScenario {
   public Set<Failpoint> failpoints() {
     var reached = EnumSet.range(Failpoint.VOTE_WRITTEN, Failpoint.SNAPSHOT_SEALED);
     reached.addAll(FREEING_SPACE);
+    reached.addAll(ARCHIVING);
     return reached;
   }
 
@@ -74,6 +77,9 @@ public final class ReplicaCrashes extends CrashScenario {
     if (FREEING_SPACE.contains(failpoint)) {
       return Part.FREE_SPACE;
     }
+    if (ARCHIVING.contains(failpoint)) {
+      return Part.ARCHIVE;
+    }
     return JOINING.contains(failpoint) ? Part.JOIN : Part.SERVE;
   }
 
@@ -82,6 +88,7 @@ public final class ReplicaCrashes extends CrashScenario {
     switch (part) {
       case SERVE, FREE_SPACE ->
           serves(ReplicaScript.data(folder), port, ReplicaScript.acked(folder), problems);
+      case ARCHIVE -> archives(folder, port, problems);
       case JOIN -> joins(ReplicaScript.data(folder), port, problems);
       case SET_ASIDE -> isQuarantined(folder, port, problems);
     }
@@ -105,6 +112,21 @@ public final class ReplicaCrashes extends CrashScenario {
     try (var one = new OneReplica(data, port)) {
       one.lead();
       one.problems(next + 1).forEach(how -> problems.add("at the second start: " + how));
+    }
+  }
+
+  /** Checks that it moves all messages to the archive, reads them there, and leaves no orphan. */
+  private static void archives(Path folder, int port, List<String> problems)
+      throws IOException, UnusableFolderException, Refused {
+    int acked = ReplicaScript.acked(folder);
+    try (var archive = OneReplica.archiveIn(ReplicaScript.bucket(folder));
+        var one = new OneReplica(ReplicaScript.data(folder), port, archive)) {
+      one.begin();
+      problems.addAll(one.problems(acked));
+      one.send(acked + 1);
+      one.sendToArchive(acked + 2);
+      one.awaitNoOrphans(ReplicaScript.bucket(folder));
+      one.problems(acked + 2).forEach(how -> problems.add("in the archive: " + how));
     }
   }
 

@@ -3,6 +3,7 @@ package io.keelmq.chaos.kills;
 import io.keelmq.broker.ReplicaControl.Refused;
 import io.keelmq.broker.replica.DamagedFolder;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.JoinReplicaResponse;
 import java.io.IOException;
@@ -32,6 +33,8 @@ final class ReplicaScript {
     SERVE,
     /** Takes messages that mostly expire soon, and frees disk space until it is killed. */
     FREE_SPACE,
+    /** Archives its messages, and deletes some of them there, until it is killed. */
+    ARCHIVE,
     /** Quarantines the data of a replica that has served. */
     SET_ASIDE,
     /** Receives an incarnation, like an empty replica of an existing group. */
@@ -42,6 +45,10 @@ final class ReplicaScript {
 
   static Path data(Path folder) {
     return folder.resolve("data");
+  }
+
+  static Path bucket(Path folder) {
+    return folder.resolve("bucket");
   }
 
   private static Path notes(Path folder) {
@@ -64,6 +71,7 @@ final class ReplicaScript {
     switch (Part.valueOf(arguments[2])) {
       case SERVE -> serve(folder, port);
       case FREE_SPACE -> freeSpace(folder, port);
+      case ARCHIVE -> archive(folder, port);
       case SET_ASIDE -> quarantine(data(folder), port);
       case JOIN -> {
         try (var one = new OneReplica(data(folder), port)) {
@@ -107,6 +115,26 @@ final class ReplicaScript {
       send(one, folder, KEPT + 1);
       one.snapshot();
       // The replica checks about once a second what it can free.
+      Waiting.pause(OneReplica.DEADLINE);
+    }
+  }
+
+  private static void archive(Path folder, int port)
+      throws IOException, UnusableFolderException, Refused {
+    try (var archive = OneReplica.archiveIn(bucket(folder));
+        var one = new OneReplica(data(folder), port, archive)) {
+      one.begin();
+      one.beginPassing();
+      for (int number = 1; number <= KEPT; number++) {
+        send(one, folder, number);
+      }
+      // Some segments have only these, and the last of them stay until their topic is deleted.
+      for (int number = 1; number <= PASSING_EACH; number++) {
+        one.sendPassing(number);
+      }
+      one.raiseTo(Feature.ARCHIVE);
+      one.sendToArchive(KEPT + 1);
+      one.deletePassing();
       Waiting.pause(OneReplica.DEADLINE);
     }
   }

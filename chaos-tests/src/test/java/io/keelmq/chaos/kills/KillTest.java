@@ -76,8 +76,18 @@ class KillTest {
     killAtTheOthers(new ReplicaCrashes());
   }
 
+  @Test
+  @Tag("chaos")
+  @Tag("system")
+  void theArchiveLosesNothingAndKeepsNoOrphanAtItsFailpoints() throws IOException {
+    assertEquals(
+        ReplicaCrashes.ARCHIVING.size(),
+        kill(ReplicaCrashes.ARCHIVING::contains, new ReplicaCrashes()));
+  }
+
   private void killAtTheOthers(CrashScenario rig) throws IOException {
     var others = EnumSet.copyOf(rig.failpoints());
+    others.removeAll(ReplicaCrashes.ARCHIVING);
     others.removeAll(IN_EVERY_BUILD);
 
     assertEquals(others.size(), kill(others::contains, rig));

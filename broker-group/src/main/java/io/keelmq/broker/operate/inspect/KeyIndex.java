@@ -209,7 +209,8 @@ final class KeyIndex {
     return Optional.of(filter);
   }
 
-  private static BitSet build(List<StoredRun> runs, long firstOffset, RunRecords records) throws RunRecords.NotReadable {
+  private static BitSet build(List<StoredRun> runs, long firstOffset, RunRecords records)
+      throws RunRecords.NotReadable {
     var filter = new BitSet(FILTER_BITS);
     Consumer<ByteBuffer> add =
         name -> {

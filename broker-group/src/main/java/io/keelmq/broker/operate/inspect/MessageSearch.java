@@ -1,5 +1,4 @@
 package io.keelmq.broker.operate.inspect;
-import java.time.Duration;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -26,6 +25,7 @@ import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.HeldMessage;
 import io.keelmq.v1.Message;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -293,7 +293,9 @@ final class MessageSearch {
         || matchingBlocks.getOrDefault(queue, -1L) == block) {
       return false;
     }
-    if (index.get().mayContain(new KeyIndex.QueueId(topic.id(), queue), block, terms.name(), records)) {
+    if (index
+        .get()
+        .mayContain(new KeyIndex.QueueId(topic.id(), queue), block, terms.name(), records)) {
       matchingBlocks.put(queue, block);
       return false;
     }

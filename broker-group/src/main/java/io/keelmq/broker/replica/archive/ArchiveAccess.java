@@ -2,9 +2,10 @@ package io.keelmq.broker.replica.archive;
 
 import io.keelmq.broker.archive.ArchiveOptions;
 import io.keelmq.broker.archive.ArchiveReader;
-import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.archive.ObjectStore;
+import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.server.Scheduler;
+
 /** The store and the reader that all replicas of a process share. Thread-safe. */
 public final class ArchiveAccess implements AutoCloseable {
   final ArchiveOptions options;

@@ -1,19 +1,20 @@
 package io.keelmq.broker.replica.archive;
 
+import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.archive.ArchiveException;
 import io.keelmq.broker.archive.ArchiveObject;
-import io.keelmq.broker.state.rows.ArchiveRows;
-import io.keelmq.v1.log.ArchivedObject;
-import java.nio.ByteBuffer;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.io.IOException;
-import java.util.function.LongSupplier;
-import io.keelmq.broker.MessageLog;
-import java.util.Optional;
 import io.keelmq.broker.state.model.RunChecksum;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.rows.ArchiveRows;
 import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.v1.log.ArchivedObject;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.LongSupplier;
+
 /**
  * A replica's log, continued below its first segment by the archive. A failure of the archive makes
  * runs absent, and is never reported as damage of this replica. Thread-safe.

@@ -1,30 +1,31 @@
 package io.keelmq.broker.replica.archive;
 
-import io.keelmq.broker.archive.ArchiveException;
-import io.keelmq.v1.ArchiveStatus;
-import io.keelmq.v1.log.ArchivedObject;
-import java.time.Duration;
-import java.util.EnumMap;
-import io.keelmq.broker.state.model.Feature;
-import java.nio.file.Files;
-import java.io.IOException;
-import io.keelmq.broker.replica.retention.LiveBodies;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Map;
-import java.util.Optional;
-import java.nio.file.Path;
-import org.apache.commons.io.file.PathUtils;
+import static java.util.function.Predicate.not;
+
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
-import io.keelmq.raftlog.SegmentedLog;
+import io.keelmq.broker.ReplicaControl.Refused;
+import io.keelmq.broker.archive.ArchiveException;
+import io.keelmq.broker.replica.archive.Troubles.Work;
+import io.keelmq.broker.replica.retention.LiveBodies;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.rows.ArchiveRows.Retired;
+import io.keelmq.raftlog.SegmentedLog;
+import io.keelmq.v1.ArchiveStatus;
 import io.keelmq.v1.VerifyArchiveRequest;
 import io.keelmq.v1.VerifyArchiveResponse;
-import static java.util.function.Predicate.not;
-import io.keelmq.broker.ReplicaControl.Refused;
-import io.keelmq.broker.replica.archive.Troubles.Work;
-import io.keelmq.broker.state.rows.ArchiveRows.Retired;
+import io.keelmq.v1.log.ArchivedObject;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.commons.io.file.PathUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The work of one replica on the archive. Each replica checks the objects that replace its

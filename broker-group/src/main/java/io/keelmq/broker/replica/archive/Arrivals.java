@@ -1,13 +1,14 @@
 package io.keelmq.broker.replica.archive;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import io.keelmq.broker.state.model.BodyAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.function.LongSupplier;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+
 /**
  * Keeps fetched bodies until their readers try again. Many readers push each other's chunks out of
  * the reader's cache, and without this none of them might ever find its body. Thread-safe.
@@ -59,6 +60,6 @@ final class Arrivals {
   }
 
   private static long sizeOf(Key key) {
-    return BYTES_OF_ENTRY + key.bytes();
+    return (long) BYTES_OF_ENTRY + key.bytes();
   }
 }

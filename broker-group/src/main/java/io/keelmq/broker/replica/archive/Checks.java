@@ -1,13 +1,14 @@
 package io.keelmq.broker.replica.archive;
 
 import io.keelmq.broker.archive.ArchiveException;
-import io.keelmq.v1.log.ArchivedObject;
-import java.time.Duration;
-import io.keelmq.failpoint.Failpoint;
-import java.io.IOException;
 import io.keelmq.broker.archive.ObjectCheck;
 import io.keelmq.broker.archive.ObjectIndex;
+import io.keelmq.failpoint.Failpoint;
+import io.keelmq.v1.log.ArchivedObject;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
+
 /**
  * Compares objects with this replica's own rows, and decides up to where it may delete its
  * segments. Owned by the archiver's thread, but any thread may call {@link #problemOf} and {@link

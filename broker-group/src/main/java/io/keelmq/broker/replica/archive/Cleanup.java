@@ -1,22 +1,22 @@
 package io.keelmq.broker.replica.archive;
 
+import io.keelmq.broker.replica.retention.LiveBodies;
+import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.rows.ArchiveRows.Retired;
+import io.keelmq.failpoint.Failpoint;
 import io.keelmq.v1.log.ArchivedObject;
 import io.keelmq.v1.log.ChangeArchive;
-import java.util.Collections;
-import java.time.Duration;
-import io.keelmq.failpoint.Failpoint;
-import java.util.HashMap;
 import java.io.IOException;
-import io.keelmq.broker.state.model.Limits;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
-import io.keelmq.broker.replica.retention.LiveBodies;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import io.keelmq.broker.state.rows.ArchiveRows.Retired;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Frees space in the store, in cycles. A cycle retires the objects that no row needs, rewrites

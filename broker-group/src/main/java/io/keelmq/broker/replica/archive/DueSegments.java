@@ -1,14 +1,14 @@
 package io.keelmq.broker.replica.archive;
 
+import io.keelmq.broker.replica.retention.LiveBodies.Stretch;
+import io.keelmq.broker.state.codec.LogEntryBytes;
 import java.time.Duration;
 import java.util.HashMap;
-import io.keelmq.broker.state.codec.LogEntryBytes;
-import java.util.stream.LongStream;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
-import io.keelmq.broker.replica.retention.LiveBodies.Stretch;
+import java.util.stream.LongStream;
 
 /** Finds the segments whose messages are old enough. Owned by the archiver's thread. */
 final class DueSegments {

@@ -1,20 +1,19 @@
 package io.keelmq.broker.replica.archive;
 
-import io.keelmq.v1.log.ChangeArchive;
-import io.keelmq.broker.state.model.Commands;
-import java.time.Duration;
-import java.util.List;
-import io.keelmq.broker.replica.retention.LiveBodies;
-import io.keelmq.v1.log.LogCommand;
-import io.keelmq.broker.archive.ObjectStore;
-import java.util.Optional;
-import java.nio.file.Path;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
+import io.keelmq.broker.archive.ObjectStore;
+import io.keelmq.broker.replica.retention.LiveBodies;
+import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.raftlog.SegmentedLog;
-import io.keelmq.broker.state.machine.StateView;
-import io.keelmq.broker.state.rows.ArchiveRows;
+import io.keelmq.v1.log.ChangeArchive;
+import io.keelmq.v1.log.LogCommand;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * What the parts of an {@link Archiver} share. Owned by its thread.

@@ -3,14 +3,16 @@ package io.keelmq.broker.replica.archive;
 import io.keelmq.v1.log.ArchivedObject;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+
 /**
  * The folder of a group's own objects in the store. A restored cluster has another id, so the
  * objects of its source are outside its folder, and it never deletes them.
  */
 public record ObjectFolder(String clusterId, String brokerGroup) {
-  private static final Pattern NAME = Pattern.compile("/(\\d{12})-(\\d{1,18})-\\p{XDigit}{16}\\.keel[^/]*$");
+  private static final Pattern NAME =
+      Pattern.compile("/(\\d{12})-(\\d{1,18})-\\p{XDigit}{16}\\.keel[^/]*$");
 
   String path() {
     return clusterId + "/" + brokerGroup;
@@ -23,7 +25,8 @@ public record ObjectFolder(String clusterId, String brokerGroup) {
    */
   String newName(long version, long fromIndex) {
     long attempt = ThreadLocalRandom.current().nextLong();
-    return String.format(Locale.ROOT, "%s/%012d-%d-%016x.keel", path(), version, fromIndex, attempt);
+    return String.format(
+        Locale.ROOT, "%s/%012d-%d-%016x.keel", path(), version, fromIndex, attempt);
   }
 
   boolean owns(ArchivedObject object) {
@@ -40,6 +43,9 @@ public record ObjectFolder(String clusterId, String brokerGroup) {
   }
 
   private static Optional<Long> number(String name, int position) {
-    return NAME.matcher(name).results().findFirst().map(parts -> Long.valueOf(parts.group(position)));
+    return NAME.matcher(name)
+        .results()
+        .findFirst()
+        .map(parts -> Long.valueOf(parts.group(position)));
   }
 }

@@ -2,6 +2,7 @@ package io.keelmq.broker.replica.archive;
 
 import io.keelmq.broker.archive.ArchiveObject;
 import io.keelmq.broker.state.rows.ArchiveRows;
+import io.keelmq.broker.state.rows.ArchiveRows.Retired;
 import io.keelmq.v1.log.ArchivedObject;
 import java.util.Collection;
 import java.util.Collections;
@@ -10,7 +11,6 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
-import io.keelmq.broker.state.rows.ArchiveRows.Retired;
 
 /**
  * A group's objects at one version of its archive. Immutable.
@@ -29,7 +29,8 @@ record ObjectList(
     ObjectList list = this;
     for (var head = rows.head(); head.version() != list.version; head = rows.head()) {
       var objects = new TreeMap<Long, ArchivedObject>();
-      rows.objects(0, Integer.MAX_VALUE).forEach(object -> objects.put(object.getFromIndex(), object));
+      rows.objects(0, Integer.MAX_VALUE)
+          .forEach(object -> objects.put(object.getFromIndex(), object));
       list = new ObjectList(head.version(), head.endIndex(), objects, rows.retired());
     }
     return list;
@@ -47,7 +48,9 @@ record ObjectList(
 
   /** The objects that have this entry or later ones. */
   Collection<ArchivedObject> from(long index) {
-    return byFirstIndex.tailMap(objectOf(index).map(ArchivedObject::getFromIndex).orElse(index), true).values();
+    return byFirstIndex
+        .tailMap(objectOf(index).map(ArchivedObject::getFromIndex).orElse(index), true)
+        .values();
   }
 
   boolean has(ArchivedObject object) {

@@ -1,14 +1,14 @@
 package io.keelmq.broker.replica.archive;
 
 import io.keelmq.broker.archive.ArchiveException;
-import io.keelmq.v1.log.ChangeArchive;
+import io.keelmq.broker.archive.ObjectStore;
+import io.keelmq.broker.state.rows.ArchiveRows.Retired;
 import io.keelmq.failpoint.Failpoint;
+import io.keelmq.v1.log.ChangeArchive;
 import java.util.HashSet;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import io.keelmq.broker.archive.ObjectStore;
-import io.keelmq.broker.state.rows.ArchiveRows.Retired;
 
 /**
  * Deletes the objects in the group's folder that are not in its rows, and never will be: forgotten
@@ -34,7 +34,8 @@ final class Sweep {
 
   void runIfRequested() throws ArchiveException {
     if (isRequested && sweep(group.list())) {
-      // This thread has no upload under way. An earlier one, whoever made it, ends with the version.
+      // This thread has no upload under way. An earlier one, whoever made it, ends with the
+      // version.
       group.change(group.list(), ChangeArchive.newBuilder());
       sweep(group.list());
     }

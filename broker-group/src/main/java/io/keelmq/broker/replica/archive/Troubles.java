@@ -7,11 +7,12 @@ import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** What is wrong with the archive, as far as one replica knows. Thread-safe. */
 final class Troubles {
   private static final Logger LOG = LoggerFactory.getLogger(Troubles.class);

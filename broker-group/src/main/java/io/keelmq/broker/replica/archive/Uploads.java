@@ -1,23 +1,23 @@
 package io.keelmq.broker.replica.archive;
 
 import io.keelmq.broker.archive.ArchiveObject;
-import io.keelmq.v1.log.ArchivedObject;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
-import io.keelmq.v1.log.ChangeArchive;
-import java.time.Duration;
-import io.keelmq.failpoint.Failpoint;
-import java.nio.file.Files;
-import java.io.IOException;
-import io.keelmq.broker.replica.retention.LiveBodies;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import io.keelmq.broker.archive.ObjectWriter;
-import java.util.Optional;
-import java.nio.file.Path;
+import io.keelmq.broker.replica.retention.LiveBodies;
 import io.keelmq.broker.replica.retention.SegmentStart;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Timeline;
+import io.keelmq.failpoint.Failpoint;
+import io.keelmq.v1.log.ArchivedObject;
+import io.keelmq.v1.log.ChangeArchive;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /** Writes objects, verifies them in the store, and commits them. Owned by the archiver's thread. */
 record Uploads(Group group, Checks checks) {
   private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
@@ -55,12 +55,14 @@ record Uploads(Group group, Checks checks) {
             body ->
                 body.run().source().isEmpty()
                     && (body.isPending()
-                        || !timeline.isExpired(body.run().timeMillis(), after.toMillis(), nowMillis)),
+                        || !timeline.isExpired(
+                            body.run().timeMillis(), after.toMillis(), nowMillis)),
             group.host()::propose);
   }
 
   private void upload(ObjectList list, long fromIndex, long toIndex) throws IOException {
-    ArchivedObject object = store(group.folder().newName(list.version(), fromIndex), fromIndex, toIndex);
+    ArchivedObject object =
+        store(group.folder().newName(list.version(), fromIndex), fromIndex, toIndex);
     Failpoint.ARCHIVE_UPLOADED.hit();
     Optional<String> problem = checks.problemOf(object);
     if (problem.isPresent()) {
@@ -97,7 +99,8 @@ record Uploads(Group group, Checks checks) {
               body -> {
                 group.requireLeadership();
                 StoredRun run = body.run();
-                writer.add(body.topicId(), body.queue(), run.address(), group.messages().await(run));
+                writer.add(
+                    body.topicId(), body.queue(), run.address(), group.messages().await(run));
                 visitedBytes.addAndGet(run.storedBytes());
               });
       ArchiveObject written = writer.finish(name);

@@ -146,7 +146,9 @@ public final class LeaderRetention {
     this.background = background;
     this.nanos = nanos;
     this.trims = new QueueTrims(ledger, rows, state.changes());
-    this.relocation = new Relocation(new OldRows(ledger, rows), (table, row) -> true, messages, proposer, counters);
+    this.relocation =
+        new Relocation(
+            new OldRows(ledger, rows), (table, row) -> true, messages, proposer, counters);
     long now = nanos.getAsLong();
     this.readNanos = now - policy.rest().toNanos();
     this.sizesNanos = readNanos;
@@ -308,7 +310,8 @@ public final class LeaderRetention {
         Math.min(
             SLACK_SEGMENTS * segmentBytes, dead.isQuiet() ? DeadBytes.LEAST_BYTES : Long.MAX_VALUE);
     LogSpace space = LogSpace.of(log, slack);
-    Optional<LogUse> use = ledger.unarchivedBodies().map(bodies -> LogUse.of(space.sealed(), bodies));
+    Optional<LogUse> use =
+        ledger.unarchivedBodies().map(bodies -> LogUse.of(space.sealed(), bodies));
     use.ifPresent(read -> count(space, read, urgent));
     if (pressed && use.isPresent() && trimByDisk(use.get())) {
       return;

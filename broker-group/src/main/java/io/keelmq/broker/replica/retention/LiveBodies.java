@@ -1,23 +1,23 @@
 package io.keelmq.broker.replica.retention;
 
+import io.keelmq.broker.MessageLog;
+import io.keelmq.broker.Proposal;
+import io.keelmq.broker.ProposalOutcome;
+import io.keelmq.broker.replica.retention.SegmentTallies.Span;
+import io.keelmq.broker.state.machine.BodyAddresses;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.store.PinnedRows;
+import io.keelmq.broker.state.store.RocksTables;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
+import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
-import io.keelmq.broker.state.machine.BodyAddresses;
 import java.util.function.Function;
-import java.io.IOException;
-import io.keelmq.broker.state.table.Keys;
-import java.util.List;
-import io.keelmq.broker.MessageLog;
-import io.keelmq.broker.state.store.PinnedRows;
 import java.util.function.Predicate;
-import io.keelmq.broker.Proposal;
-import io.keelmq.broker.ProposalOutcome;
-import io.keelmq.broker.state.store.RocksTables;
-import io.keelmq.broker.state.model.StateRecords.StoredRun;
-import io.keelmq.broker.state.table.TableReads;
-import io.keelmq.broker.replica.retention.SegmentTallies.Span;
-import io.keelmq.broker.state.table.Table;
 
 /**
  * The bodies that rows refer to, as the archive needs them. Thread-safe. The methods block on the
@@ -117,7 +117,8 @@ public final class LiveBodies {
       // The parts among pending rows are retries.
       boolean found =
           spans.stream()
-              .anyMatch(span -> span.table() == Table.HELD && span.rows().rows() > span.rows().parts());
+              .anyMatch(
+                  span -> span.table() == Table.HELD && span.rows().rows() > span.rows().parts());
       if (found || spans.size() < ROWS_PER_READ) {
         return found;
       }
@@ -126,8 +127,8 @@ public final class LiveBodies {
   }
 
   /**
-   * Visits the rows that refer to a range of written entries, by queue and offset. They are the rows
-   * of one moment, so every later row in the range has one of their addresses.
+   * Visits the rows that refer to a range of written entries, by queue and offset. They are the
+   * rows of one moment, so every later row in the range has one of their addresses.
    *
    * @param toIndex exclusive
    */

@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica.retention;
 
-import java.util.function.LongSupplier;
 import io.keelmq.broker.replica.snapshot.SnapshotCounters;
 import io.keelmq.broker.replica.snapshot.SnapshotTrigger;
 import io.keelmq.broker.replica.snapshot.Snapshots;
@@ -17,6 +16,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -218,7 +218,8 @@ public final class LogRetention implements SnapshotTrigger.LogCleaner {
     }
     Optional<BodyRow> missed =
         audit.next(store, AUDITED_ROWS).stream()
-            .filter(row -> row.address().logIndex() >= archived && row.address().logIndex() < needed)
+            .filter(
+                row -> row.address().logIndex() >= archived && row.address().logIndex() < needed)
             .findFirst();
     if (missed.isPresent() && snapshots.loads().equals(loads)) {
       ledger.distrust("expected no row before entry " + needed + ", found " + missed.get());

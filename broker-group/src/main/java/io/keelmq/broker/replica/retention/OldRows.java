@@ -1,7 +1,7 @@
 package io.keelmq.broker.replica.retention;
 
-import io.keelmq.broker.state.rows.ArchiveRows;
 import io.keelmq.broker.replica.retention.SegmentTallies.Span;
+import io.keelmq.broker.state.rows.ArchiveRows;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
@@ -12,9 +12,9 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 
 /**
- * Finds the rows that refer to the oldest segments that are not archived, segment by segment. Each step continues where
- * the last one ended. A row that appears meanwhile may be left for the next search. Owned by the
- * retention thread.
+ * Finds the rows that refer to the oldest segments that are not archived, segment by segment. Each
+ * step continues where the last one ended. A row that appears meanwhile may be left for the next
+ * search. Owned by the retention thread.
  */
 final class OldRows {
 

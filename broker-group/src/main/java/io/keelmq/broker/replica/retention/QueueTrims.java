@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica.retention;
 
-import io.keelmq.broker.state.rows.ArchiveRows;
 import io.keelmq.broker.sizes.QueueSizes;
 import io.keelmq.broker.state.machine.BodyAddresses;
 import io.keelmq.broker.state.machine.ChangedRows;
@@ -9,6 +8,7 @@ import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Timeline;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.rows.ArchiveRows;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.v1.log.Trim;

@@ -1,7 +1,5 @@
 package io.keelmq.broker.replica.retention;
 
-import java.util.function.BiPredicate;
-import io.keelmq.broker.state.table.TableReads;
 import com.google.common.collect.Lists;
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.Proposal;
@@ -11,6 +9,7 @@ import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.v1.log.HeldKey;
 import io.keelmq.v1.log.LogCommand;
@@ -25,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
@@ -66,7 +66,12 @@ final class Relocation {
   /**
    * @param which selects among the old rows
    */
-  Relocation(OldRows old, BiPredicate<Table, TableReads.Row> which, MessageLog log, Consumer<Proposal> proposer, RetentionCounters counters) {
+  Relocation(
+      OldRows old,
+      BiPredicate<Table, TableReads.Row> which,
+      MessageLog log,
+      Consumer<Proposal> proposer,
+      RetentionCounters counters) {
     this.old = old;
     this.which = which;
     this.log = log;
@@ -100,7 +105,9 @@ final class Relocation {
                 }
                 if (table == Table.HELD) {
                   var held = BodyAddresses.held(row.key(), row.value());
-                  of(places, new Place(held.run().address(), held.run().storedBytes())).held().add(held.key());
+                  of(places, new Place(held.run().address(), held.run().storedBytes()))
+                      .held()
+                      .add(held.key());
                 } else {
                   var run = BodyAddresses.run(row.key(), row.value());
                   of(places, new Place(run.run().address(), run.run().storedBytes()))

@@ -15,8 +15,9 @@ import java.util.function.LongFunction;
  * Counts rows by the segment that has their body.
  *
  * <p>A tally covers the entries from its key to its {@link Tally#high}, and no two overlap. It
- * begins where a segment of this log or an object of the archive does. If it came with the rows of a replica that has other
- * segments, it is less precise, but still right. Guarded by the lock of the {@link RowLedger}.
+ * begins where a segment of this log or an object of the archive does. If it came with the rows of
+ * a replica that has other segments, it is less precise, but still right. Guarded by the lock of
+ * the {@link RowLedger}.
  */
 final class SegmentTallies {
 

@@ -1,7 +1,7 @@
 package io.keelmq.broker.serve.admin;
-import io.keelmq.broker.serve.read.RecordSource;
 
 import io.keelmq.broker.serve.read.ReadStarts;
+import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.read.RunRecords;
 import io.keelmq.broker.serve.rpc.BaselineCheck;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
@@ -130,7 +130,8 @@ record QueueCleaning(ServerContext context) {
   }
 
   /** How many letters one call takes. It ends before a later one that the archive has to fetch. */
-  private int readable(StateView state, Topic topic, FinishDeadLettersRequest request, long from, int most) {
+  private int readable(
+      StateView state, Topic topic, FinishDeadLettersRequest request, long from, int most) {
     if (most == 0 || !readsRecords(state, request)) {
       return most;
     }

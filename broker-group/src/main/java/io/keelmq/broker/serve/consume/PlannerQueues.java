@@ -1,6 +1,6 @@
 package io.keelmq.broker.serve.consume;
-import io.keelmq.broker.serve.read.ArchiveWait;
 
+import io.keelmq.broker.serve.read.ArchiveWait;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Spread;

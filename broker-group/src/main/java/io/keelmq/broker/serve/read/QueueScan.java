@@ -108,7 +108,8 @@ final class QueueScan {
         records = log.records(run);
       }
       if (records.isEmpty()) {
-        awaited = Optional.of(run).filter(its -> nextOffset == from && log.isArchived(its.logIndex()));
+        awaited =
+            Optional.of(run).filter(its -> nextOffset == from && log.isArchived(its.logIndex()));
         return nextOffset > from || awaited.isPresent();
       }
       ReadBatch batch = ReadEvents.batch(cursor, run, records.get(), MAX_BYTES, topicNames);

@@ -1,7 +1,7 @@
 package io.keelmq.broker.serve.read;
 
-import io.keelmq.broker.MessageLog;
 import com.google.protobuf.UnsafeByteOperations;
+import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.v1.CaughtUp;

@@ -1,12 +1,12 @@
 package io.keelmq.broker.serve.read;
-import java.util.function.Function;
-import java.util.function.LongPredicate;
 
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
 
 /** Steps through the records of runs without parsing them. For one thread. */
 public final class RunRecords {
@@ -18,7 +18,11 @@ public final class RunRecords {
     private static final long serialVersionUID = 1L;
 
     NotReadable(long index, Optional<String> why) {
-      super("log entry " + index + " cannot be read at the moment" + why.map(": "::concat).orElse(""));
+      super(
+          "log entry "
+              + index
+              + " cannot be read at the moment"
+              + why.map(": "::concat).orElse(""));
     }
   }
 
@@ -53,12 +57,15 @@ public final class RunRecords {
     seekIn(log::stored, run, offset);
   }
 
-  private void seekIn(Function<StoredRun, Optional<ByteBuffer>> read, StoredRun run, long offset) throws NotReadable {
+  private void seekIn(Function<StoredRun, Optional<ByteBuffer>> read, StoredRun run, long offset)
+      throws NotReadable {
     long index = run.logIndex();
     Optional<ByteBuffer> found = read.apply(run);
     for (int tries = 1; found.isEmpty(); tries++) {
       Optional<String> failure = log.archiveFailure(index);
-      if (!log.isArchived(index) || failure.isPresent() || !waits.test(ArchiveWait.pauseMillis(tries))) {
+      if (!log.isArchived(index)
+          || failure.isPresent()
+          || !waits.test(ArchiveWait.pauseMillis(tries))) {
         throw new NotReadable(index, failure);
       }
       found = read.apply(run);

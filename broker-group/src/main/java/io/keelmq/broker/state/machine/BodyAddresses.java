@@ -1,12 +1,11 @@
 package io.keelmq.broker.state.machine;
-import io.keelmq.broker.state.topics.HeldMessages;
 
-import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.broker.state.model.HeldId;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.topics.HeldMessages;
 import io.keelmq.v1.log.HeldKey;
 import io.keelmq.v1.log.RunKey;
 
@@ -24,9 +23,7 @@ public final class BodyAddresses {
    */
   public record OfRun(RunKey key, StoredRun run) {}
 
-  /**
-   * A row of {@link Table#HELD}.
-   */
+  /** A row of {@link Table#HELD}. */
   public record OfHeld(HeldKey key, StoredRun run) {}
 
   private BodyAddresses() {}

@@ -1,11 +1,10 @@
 package io.keelmq.broker.state.store;
 
-import org.rocksdb.ColumnFamilyHandle;
-import io.keelmq.broker.state.table.TableReads.Row;
 import io.keelmq.broker.state.table.CachedRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.broker.state.table.TableReads.Row;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,6 +15,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
@@ -105,7 +105,10 @@ final class CommittedRows implements TableReads {
   /** The same for any family, at the moment that the options have. */
   List<Row> range(
       Function<RocksDatabase, ColumnFamilyHandle> family,
-      Function<RocksDatabase, ReadOptions> moment, byte[] fromKey, byte[] toKey, int limit) {
+      Function<RocksDatabase, ReadOptions> moment,
+      byte[] fromKey,
+      byte[] toKey,
+      int limit) {
     checkLimit(limit);
     if (KeyOrder.compare(fromKey, toKey) >= 0) {
       return List.of();
@@ -134,7 +137,12 @@ final class CommittedRows implements TableReads {
    *
    * @param toKey exclusive
    */
-  private <T> T within(Function<RocksDatabase, ColumnFamilyHandle> family, Function<RocksDatabase, ReadOptions> moment, byte[] fromKey, byte[] toKey, Function<RocksIterator, T> read) {
+  private <T> T within(
+      Function<RocksDatabase, ColumnFamilyHandle> family,
+      Function<RocksDatabase, ReadOptions> moment,
+      byte[] fromKey,
+      byte[] toKey,
+      Function<RocksIterator, T> read) {
     return reading(
         rocks -> {
           try (var lower = new Slice(fromKey);

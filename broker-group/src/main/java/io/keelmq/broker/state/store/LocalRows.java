@@ -1,14 +1,10 @@
 package io.keelmq.broker.state.store;
 
-import org.rocksdb.ColumnFamilyHandle;
 import io.keelmq.broker.state.table.TableReads.Row;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import org.rocksdb.ReadOptions;
-import org.rocksdb.RocksIterator;
-import org.rocksdb.Slice;
+import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.WriteBatch;
 
 /**

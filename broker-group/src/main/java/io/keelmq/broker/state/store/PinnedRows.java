@@ -1,8 +1,8 @@
 package io.keelmq.broker.state.store;
 
-import java.util.List;
-import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.rocksdb.ReadOptions;
@@ -38,7 +38,8 @@ public final class PinnedRows implements AutoCloseable {
 
   /** See {@link TableReads#range}. Throws like {@link #read}. */
   public List<TableReads.Row> range(Table table, byte[] fromKey, byte[] toKey, int limit) {
-    return rows.range(rocks -> rocks.family(table), rocks -> rocks.readOptions(pin), fromKey, toKey, limit);
+    return rows.range(
+        rocks -> rocks.family(table), rocks -> rocks.readOptions(pin), fromKey, toKey, limit);
   }
 
   /** The same for the {@link LocalRows}. */

@@ -77,6 +77,37 @@ class ConsumeTest {
   }
 
   @Test
+  void leasesNothingWhileTheArchiveIsDown() throws Exception {
+    publish(run("t", 0, "old"));
+    cluster.group.archive.turnOn();
+    cluster.group.archive.goDown(Duration.ofSeconds(40));
+
+    TestConsumer consumer = open(1, "c", 10);
+
+    assertTrue(consumer.response().getPaused().getMessage().endsWith("the store is down"));
+    cluster.advance(Duration.ofSeconds(30));
+    assertEquals(0, cluster.stats(0).grants.sum());
+    Delivery delivery = consumer.delivery();
+    assertEquals(List.of("old"), bodies(delivery));
+    assertEquals(1, delivery.getAttempt());
+  }
+
+  @Test
+  void aReturnedMessageInTheArchiveHoldsUpNoRecentOne() throws Exception {
+    publish(run("t", 0, "old"));
+    TestConsumer consumer = open(1, "c", 10);
+    Delivery first = consumer.delivery();
+    cluster.group.archive.turnOn();
+    cluster.group.archive.goDown(Duration.ofSeconds(40));
+    consumer.settle(TestConsumer.settlement(SettlementKind.RELEASE, first));
+    consumer.receipt();
+
+    publish(run("t", 0, "recent"));
+
+    assertEquals(List.of("recent"), bodies(consumer.delivery()));
+  }
+
+  @Test
   void selectsBySqlThroughAFollower() throws Exception {
     var records = ByteString.newOutput();
     for (String amount : List.of("5", "500", "many", "101")) {

@@ -33,6 +33,7 @@ import io.keelmq.v1.RemoveBrokerGroupRequest;
 import io.keelmq.v1.SyncLiteNamesRequest;
 import io.keelmq.v1.SyncLiteNamesRequest.Action;
 import io.keelmq.v1.SyncLiteNamesResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -102,6 +103,20 @@ class LiteConsumeTest {
     assertEquals(0, next.waitingEvents());
     old.ack(first);
     assertEquals(List.of(1L), next.delivery().getLiteOffsetsList());
+  }
+
+  @Test
+  void aNameWaitsForTheArchiveWithoutALease() {
+    send(List.of("a"));
+    cluster.group.archive.turnOn();
+    cluster.group.archive.goDown(Duration.ofSeconds(40));
+    TestConsumer consumer = open("c");
+
+    sync("c", Action.ADD, List.of("a"));
+
+    cluster.advance(Duration.ofSeconds(30));
+    assertEquals(0, cluster.stats(0).grants.sum());
+    assertEquals(1, consumer.delivery().getAttempt());
   }
 
   @Test

@@ -22,6 +22,7 @@ import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.Run;
 import io.keelmq.v1.log.SettleLeases;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
@@ -204,6 +205,19 @@ class ReadTest {
     assertTrue(reader.response().hasOpened());
 
     assertEquals(List.of("a"), reader.bodies());
+  }
+
+  @Test
+  void waitsForTheArchiveWhileRecentMessagesAreRead() throws Exception {
+    publish(run("t", 0, "old"));
+    publish(run("t", 1, "recent"));
+    cluster.group.archive.turnOn();
+    cluster.group.archive.goDown(Duration.ofMinutes(1));
+
+    var reader = open(1, ReadRequest.newBuilder().setTopic("t"));
+
+    assertTrue(reader.response().hasOpened());
+    assertEquals(List.of("recent", "old"), reader.bodies());
   }
 
   @Test

@@ -21,6 +21,7 @@ public final class Cluster {
 
   private final World world;
   private final Network network;
+  private final SimulatedArchive archive;
   private final NameServers nameServers = new NameServers();
   private final List<Broker> brokers = new ArrayList<>();
   private final List<RaftGroup> groups = new ArrayList<>();
@@ -31,6 +32,7 @@ public final class Cluster {
    */
   public Cluster(World world, int brokerCount, int groupCount, Model model, Tampering tampering) {
     this.world = world;
+    this.archive = new SimulatedArchive(world);
     this.network = new Network(world, tampering::message);
     for (int number = 0; number < brokerCount; number++) {
       brokers.add(new Broker(world, "n" + number, network, nameServers));
@@ -40,7 +42,8 @@ public final class Cluster {
       var stored = new StoredMessages(model);
       for (int i = 0; i < REPLICAS; i++) {
         Broker broker = brokers.get((number + i) % brokerCount);
-        var replica = new SimulatedReplica(broker.name(), group, Optional.of(stored), tampering);
+        var replica =
+            new SimulatedReplica(broker.name(), group, Optional.of(stored), archive, tampering);
         group.add(replica);
         broker.add(replica);
       }
@@ -52,6 +55,10 @@ public final class Cluster {
   public void start(int featureLevel) {
     brokers.forEach(Broker::start);
     groups.forEach(group -> group.start(featureLevel));
+  }
+
+  public SimulatedArchive archive() {
+    return archive;
   }
 
   public Network network() {

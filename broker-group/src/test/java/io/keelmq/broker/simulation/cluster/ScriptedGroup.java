@@ -40,6 +40,8 @@ import java.util.stream.IntStream;
  */
 public final class ScriptedGroup {
 
+  public final SimulatedArchive archive;
+
   private final World world;
   private final Executor inWorld;
   private final RaftGroup raft;
@@ -70,10 +72,12 @@ public final class ScriptedGroup {
   public ScriptedGroup(World world, String name, int nodes, Executor inWorld, int level) {
     this.world = world;
     this.inWorld = inWorld;
+    this.archive = new SimulatedArchive(world);
     this.raft =
         new RaftGroup(world, name, () -> Instant.ofEpochMilli(timeMillis.incrementAndGet()));
     for (int node = 0; node < nodes; node++) {
-      var replica = new SimulatedReplica("n" + node, raft, Optional.empty(), Tampering.NONE);
+      var replica =
+          new SimulatedReplica("n" + node, raft, Optional.empty(), archive, Tampering.NONE);
       raft.add(replica);
       replica.start(new Host(world, replica.node()));
     }

@@ -82,6 +82,21 @@ public final class ScriptedReplica implements Replica, ReplicaControl {
       public Optional<ByteBuffer> records(StoredRun run) {
         return group.isMissing(run.logIndex()) ? Optional.empty() : replica.log().records(run);
       }
+
+      @Override
+      public Optional<ByteBuffer> stored(StoredRun run) {
+        return group.isMissing(run.logIndex()) ? Optional.empty() : replica.log().stored(run);
+      }
+
+      @Override
+      public boolean isArchived(long index) {
+        return replica.log().isArchived(index);
+      }
+
+      @Override
+      public Optional<String> archiveFailure(long index) {
+        return replica.log().archiveFailure(index);
+      }
     };
   }
 

@@ -19,6 +19,7 @@ import io.keelmq.broker.state.model.CommandLevels;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.v1.log.LogCommand;
@@ -45,6 +46,7 @@ final class SimulatedReplica implements Replica {
   private final String node;
   private final RaftGroup group;
   private final Optional<StoredMessages> stored;
+  private final SimulatedArchive archive;
   private final Tampering tampering;
   private final MapTables tables = new MapTables();
   private final ChangedRows changes = new ChangedRows();
@@ -67,10 +69,15 @@ final class SimulatedReplica implements Replica {
   private long queuedIndex;
 
   SimulatedReplica(
-      String node, RaftGroup group, Optional<StoredMessages> stored, Tampering tampering) {
+      String node,
+      RaftGroup group,
+      Optional<StoredMessages> stored,
+      SimulatedArchive archive,
+      Tampering tampering) {
     this.node = node;
     this.group = group;
     this.stored = stored;
+    this.archive = archive;
     this.tampering = tampering;
   }
 
@@ -286,9 +293,33 @@ final class SimulatedReplica implements Replica {
 
       @Override
       public Optional<ByteBuffer> recordsInMemory(StoredRun run) {
-        return appliedIndex - run.logIndex() < ENTRIES_IN_MEMORY && !run.isCompressed()
+        return appliedIndex - run.logIndex() < ENTRIES_IN_MEMORY
+                && !run.isCompressed()
+                && !isArchived(run.logIndex())
             ? records(run)
             : Optional.empty();
+      }
+
+      @Override
+      public Optional<ByteBuffer> stored(StoredRun run) {
+        return isArchived(run.logIndex())
+                && !archive.hasFetched(SimulatedReplica.this.toString(), run.logIndex())
+            ? Optional.empty()
+            : MessageLog.super.stored(run);
+      }
+
+      @Override
+      public boolean isArchived(long index) {
+        return archive.isOn()
+            && index < appliedIndex
+            && group.entry(index) instanceof RaftGroup.Proposed entry
+            && entry.content().command().runs().stream()
+                .allMatch(run -> run.placing().equals(Placing.AT_ONCE));
+      }
+
+      @Override
+      public Optional<String> archiveFailure(long index) {
+        return archive.failure().filter(any -> isArchived(index));
       }
     };
   }

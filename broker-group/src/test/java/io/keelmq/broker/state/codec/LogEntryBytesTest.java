@@ -35,6 +35,8 @@ import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.testing.Seeds;
 import io.keelmq.v1.LiteStart;
+import io.keelmq.v1.log.ArchivedObject;
+import io.keelmq.v1.log.ChangeArchive;
 import io.keelmq.v1.log.GrantLeases;
 import io.keelmq.v1.log.JoinReplica;
 import io.keelmq.v1.log.LogCommand;
@@ -110,6 +112,12 @@ class LogEntryBytesTest {
           TestCommands.followClocks(3, -7, OptionalLong.empty()),
           TestCommands.followClocks(0, 1L << 40, OptionalLong.of(0)),
           TestCommands.confirmTime(),
+          Commands.of(
+              ChangeArchive.newBuilder()
+                  .setVersion(3)
+                  .setAdd(ArchivedObject.newBuilder().setName("a").setToIndex(9).setChecksum(-1))
+                  .addRetire(0)
+                  .addForget("b")),
           LiteScript.createTopic(1, 2),
           LiteScript.alterExpiry(0),
           LiteScript.createGroup("g", new LiteBinding("t", true, false, 7, true, false), 3),

@@ -178,7 +178,11 @@ class RetriesTest {
             TestCommands.placedRelocation(
                 List.of(
                     TestCommands.copy(
-                        held.run().address(), 700, held.run().storedBytes(), List.of(), List.of(held.key()))))));
+                        held.run().address(),
+                        700,
+                        held.run().storedBytes(),
+                        List.of(),
+                        List.of(held.key()))))));
     var copy = new BodyAddress(script.state().applied().index(), 700);
 
     passTo(1_000);

@@ -1,9 +1,9 @@
 package io.keelmq.broker.serve.remoting.consume;
-import io.keelmq.broker.serve.read.ArchiveWait;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.serve.rates.Rate;
+import io.keelmq.broker.serve.read.ArchiveWait;
 import io.keelmq.broker.serve.read.QueueReads;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;

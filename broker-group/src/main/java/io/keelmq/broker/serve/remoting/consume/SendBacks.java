@@ -1,11 +1,10 @@
 package io.keelmq.broker.serve.remoting.consume;
-import io.keelmq.broker.serve.read.ArchiveWait;
-import io.keelmq.v1.FetchResponse;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.keelmq.access.Need;
 import io.keelmq.broker.serve.offsets.OffsetCalls;
+import io.keelmq.broker.serve.read.ArchiveWait;
 import io.keelmq.broker.serve.remoting.RemotingContext;
 import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.remoting.members.ClientDirectory;
@@ -27,6 +26,7 @@ import io.keelmq.v1.AccessRule.Action;
 import io.keelmq.v1.ClientRefusal.Cause;
 import io.keelmq.v1.FetchProgress;
 import io.keelmq.v1.FetchRequest;
+import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.ReadBatch;
@@ -51,7 +51,6 @@ record SendBacks(
     AddressedTopics addressed) {
   /** They take about 2 s, and clients wait 5 s for the answer. */
   private static final int MAX_ARCHIVE_TRIES = 45;
-
 
   private static final int DEFAULT_MAX_RECONSUME_TIMES = 16;
 

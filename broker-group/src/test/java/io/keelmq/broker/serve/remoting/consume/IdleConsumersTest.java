@@ -32,6 +32,7 @@ import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -201,6 +202,23 @@ class IdleConsumersTest {
 
     assertEquals(0, cluster.stats(FOLLOWER).parkedReaders.sum());
     assertEquals(0, cluster.context(FOLLOWER).port().clientLimits().pulls.used());
+  }
+
+  @Test
+  void pullsThatWaitForTheArchiveSkipNothingAndDelayNoOtherPull() throws Exception {
+    for (int queue = 0; queue < QUEUES; queue++) {
+      send(queue);
+    }
+    cluster.advance(Duration.ofMillis(100));
+    cluster.group.archive.turnOn();
+    cluster.group.archive.goDown(Duration.ofSeconds(50));
+
+    var old = IntStream.range(0, QUEUES - 1).mapToObj(this::waitingPull).toList();
+
+    assertTrue(waitingPull(QUEUES - 1).getNow(Answer.SILENCE).is(ResponseCode.SUCCESS));
+    assertAll(ResponseCode.FLOW_CONTROL, old.stream().map(cluster::await).toList());
+    cluster.advance(Duration.ofSeconds(30));
+    assertAll(ResponseCode.SUCCESS, pull());
   }
 
   @Test

@@ -1,0 +1,106 @@
+package io.keelmq.broker.replica;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.keelmq.broker.archive.ArchiveOptions;
+import io.keelmq.broker.archive.FileStore;
+import io.keelmq.broker.memory.MemoryShare;
+import io.keelmq.broker.replica.archive.ArchiveAccess;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.server.Scheduler;
+import io.keelmq.v1.VerifyArchiveRequest;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three replicas whose messages move to a folder. */
+@Tag("cluster")
+class ArchiveTest {
+  @TempDir Path folder;
+
+  private Path bucket;
+  private ArchiveAccess access;
+  private SnapshotCluster cluster;
+
+  @BeforeEach
+  void archiveSomeMessages() throws Exception {
+    bucket = Files.createDirectories(folder.resolve("bucket"));
+    var options =
+        new ArchiveOptions(
+            "file://" + bucket,
+            Optional.of(Duration.ofMillis(200)),
+            Duration.ofMillis(200),
+            () -> new FileStore(bucket));
+    access = new ArchiveAccess(options, Scheduler.SYSTEM, new MemoryShare(1 << 20));
+    cluster = new SnapshotCluster(folder, 3);
+    for (var member : cluster.group.plan().members()) {
+      cluster.group.set(
+          member.node(), its -> SnapshotCluster.smallSegments(its).withArchive(access));
+    }
+    cluster.begin().raiseLevel();
+    cluster.send(60);
+    long last = cluster.group.leader().state().applied().index();
+    for (RaftReplica replica : cluster.group.replicas()) {
+      cluster.group.until(() -> replica.archiveStatus().orElseThrow().getEndIndex() > 0);
+      cluster.awaitApplied(replica);
+      cluster.snapshotTwice(replica);
+      cluster.group.until(() -> replica.status().logFirstIndex() > last - 40);
+    }
+  }
+
+  @AfterEach
+  void close() {
+    cluster.close();
+    access.close();
+  }
+
+  @Test
+  void everyReplicaReadsThemAlsoAfterARestartOrARebuild() throws Exception {
+    List<String> followers = cluster.followers();
+    cluster.group.close(followers.get(0));
+    cluster.group.open(followers.get(0));
+    RaftReplica rebuilt = cluster.group.wipe(followers.get(1));
+    cluster.group.joinUntilVoter(followers.get(1));
+
+    cluster.assertAllEqual();
+
+    assertTrue(rebuilt.log().isArchived(firstRun(rebuilt).logIndex()));
+    cluster.group.apply(TestCommands.deleteTopic(ReplicaCluster.TOPIC));
+    var store = new FileStore(bucket);
+    var plan = cluster.group.plan();
+    cluster.group.until(
+        () -> store.list(plan.clusterId() + "/" + plan.brokerGroup(), "").isEmpty());
+  }
+
+  @Test
+  void aDamagedObjectIsReportedAndStopsNoReplica() throws Exception {
+    RaftReplica leader = cluster.group.leader();
+    var list = VerifyArchiveRequest.newBuilder().setListOnly(true).build();
+    String name = leader.verifyArchive(list).get().getObjects(0).getName();
+    Files.write(bucket.resolve(name), new byte[] {1});
+
+    cluster.group.until(
+        () ->
+            leader.log().stored(firstRun(leader)).isEmpty()
+                && leader.archiveStatus().orElseThrow().getDamagedCount() > 0);
+
+    assertEquals(name, leader.archiveStatus().orElseThrow().getDamaged(0).getName());
+    cluster.send(1);
+    assertEquals(Map.of(), cluster.group.fatal);
+  }
+
+  private static StoredRun firstRun(RaftReplica replica) {
+    long topicId = replica.state().topic(ReplicaCluster.TOPIC).orElseThrow().id();
+    return replica.state().runs(topicId, 0, 0, 1).get(0);
+  }
+}

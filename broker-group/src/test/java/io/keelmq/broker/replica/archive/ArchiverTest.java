@@ -1,0 +1,330 @@
+package io.keelmq.broker.replica.archive;
+
+import static io.keelmq.broker.replica.archive.ArchivedGroup.AFTER;
+import static io.keelmq.broker.replica.archive.ArchivedGroup.GRACE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Sets;
+import io.keelmq.broker.ReplicaControl;
+import io.keelmq.broker.archive.ArchiveObject;
+import io.keelmq.broker.archive.FileStore;
+import io.keelmq.broker.archive.ObjectWriter;
+import io.keelmq.broker.replica.SnapshotCluster;
+import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import io.keelmq.broker.state.store.RowObserver;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.v1.VerifyArchiveRequest;
+import io.keelmq.v1.VerifyArchiveResponse;
+import io.keelmq.v1.log.ChangeArchive;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.commons.io.file.PathUtils;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ArchiverTest {
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  @TempDir Path folder;
+
+  private ArchivedGroup group;
+
+  @BeforeEach
+  void open() throws IOException {
+    group = new ArchivedGroup(folder);
+    group.createTopic("t", 0);
+  }
+
+  @AfterEach
+  void close() {
+    group.close();
+  }
+
+  @Test
+  void aQuietGroupArchivesItsMessageWhenItIsOldEnough() throws IOException {
+    group.send("t", 0, 100);
+
+    group.pass(AFTER.minus(SECOND));
+    rounds(3);
+    assertEquals(Set.of(), group.namesInStore());
+    group.pass(SECOND);
+    rounds(3);
+
+    assertEquals(1, group.status().getObjects());
+    assertEquals(100, group.status().getBodyBytes());
+    group.pass(SECOND);
+    rounds(1);
+    assertTrue(group.messages.isArchived(first().logIndex()));
+    assertEquals(List.of(), group.unreadable());
+  }
+
+  @Test
+  void whileTheStoreIsDownTheLogStaysAndTheLagIsReported() {
+    sendMany(0);
+    group.interference = failing("put");
+
+    group.settle();
+
+    assertEquals(1, group.log.physicalFirst());
+    assertEquals(10_000, group.status().getLagBytes());
+    assertTrue(group.status().getLagMillis() > GRACE.toMillis());
+    assertEquals("the archive is unavailable: put", group.status().getLastError());
+    group.interference = ArchivedGroup.Interference.NONE;
+    group.settle();
+    assertEquals(0, group.status().getLagBytes());
+    assertEquals("", group.status().getLastError());
+  }
+
+  @Test
+  void anUploadThatTheStoreDamagesIsNotCommitted() {
+    sendMany(0);
+    group.interference =
+        (step, effect) -> {
+          effect.run();
+          for (String name : step.equals("put") ? group.namesInStore() : Set.<String>of()) {
+            SnapshotCluster.damage(group.bucket.resolve(name));
+          }
+        };
+
+    group.settle();
+
+    assertEquals(0, group.status().getObjects());
+    assertTrue(group.status().getLastError().contains("damaged"), group.status().getLastError());
+  }
+
+  @Test
+  void aReplicaKeepsItsSegmentIfTheObjectLacksARowAndALeaderWritesItAgain() throws IOException {
+    sendMany(0);
+    try (var writer = ObjectWriter.create(folder.resolve("empty"))) {
+      ArchiveObject empty = writer.finish(ArchivedGroup.OWN.newName(0, 0));
+      new FileStore(group.bucket).put(empty.name(), folder.resolve("empty"));
+      var change = ChangeArchive.newBuilder();
+      change
+          .getAddBuilder()
+          .setName(empty.name())
+          .setToIndex(group.log.sealedSegments().get(0).lastIndex() + 1)
+          .setStoredBytes(empty.bytes())
+          .setFooterBytes(empty.footerBytes())
+          .setChecksum(empty.checksum());
+      group.apply(Commands.of(change));
+    }
+    group.leads = false;
+
+    group.settle();
+
+    assertEquals(1, group.log.physicalFirst());
+    assertTrue(group.status().getDamaged(0).getProblem().contains("lacks"));
+    group.leads = true;
+    group.settle();
+    assertEquals(0, group.status().getDamagedCount());
+    assertTrue(group.messages.isArchived(first().logIndex()));
+    assertEquals(List.of(), group.unreadable());
+  }
+
+  @Test
+  void aMissingObjectIsReportedUntilItIsRestored() throws Exception {
+    group.send("t", 0, 100);
+    group.settle();
+    Path object = group.bucket.resolve(group.namesInRows().iterator().next());
+    Files.move(object, folder.resolve("elsewhere"));
+
+    assertEquals(List.of(first()), group.unreadable());
+    assertEquals(Optional.empty(), group.messages.stored(first()));
+    rounds(1);
+
+    assertTrue(group.messages.archiveFailure(first().logIndex()).orElseThrow().contains("missing"));
+    assertEquals(1, group.status().getDamagedCount());
+    assertTrue(verify().getObjects(0).getProblem().contains("missing"));
+    Files.move(folder.resolve("elsewhere"), object);
+    assertEquals("", verify().getObjects(0).getProblem());
+    assertEquals(0, group.status().getDamagedCount());
+  }
+
+  @Test
+  void aStoreThatIsDownIsNoDamage() {
+    group.send("t", 0, 100);
+    group.settle();
+    group.interference = failing("get");
+
+    assertEquals(Optional.empty(), group.messages.stored(first()));
+
+    assertEquals("the archive is unavailable: get", group.status().getLastError());
+    assertThrows(ReplicaControl.Refused.class, this::verify);
+    group.interference = ArchivedGroup.Interference.NONE;
+    rounds(1);
+    assertEquals(0, group.status().getDamagedCount());
+    assertEquals("", group.status().getLastError());
+  }
+
+  @Test
+  void anObjectWithoutMessagesStaysForTheGraceTime() throws IOException {
+    group.send("t", 0, 100);
+    group.settle();
+    Set<String> names = group.namesInStore();
+
+    group.purge("t", 0, 2);
+    group.pass(GRACE);
+    rounds(3);
+    group.restart(ArchivedGroup.OWN);
+    group.pass(GRACE.minus(SECOND));
+    rounds(3);
+
+    assertEquals(1, group.status().getRetiredObjects());
+    assertEquals(names, group.namesInStore());
+    group.settle();
+    assertEquals(Set.of(), group.namesInStore());
+  }
+
+  @Test
+  void anObjectThatIsHalfDeadIsRewrittenOnce() throws IOException {
+    group.send("t", 0, 100);
+    group.send("t", 1, 900);
+    group.settle();
+    Set<String> before = group.namesInStore();
+
+    group.purge("t", 1, 2);
+    group.settle();
+
+    Set<String> after = group.namesInStore();
+    assertNotEquals(before, after);
+    assertEquals(100, group.status().getBodyBytes());
+    assertEquals(List.of(), group.unreadable());
+    group.settle();
+    assertEquals(after, group.namesInStore());
+  }
+
+  @Test
+  void aRestoredClusterCopiesTheObjectsOfItsSourceAndNeverDeletesThem() throws IOException {
+    sendMany(0);
+    sendMany(1);
+    group.settle();
+    Set<String> ofSource = group.namesInStore();
+
+    group.restart(new ObjectFolder("restored", "g0"));
+    assertEquals(ofSource.size(), group.status().getInheritedObjects());
+    group.purge("t", 0, 20);
+    group.settle();
+
+    assertEquals(0, group.status().getInheritedObjects());
+    assertEquals(Sets.union(ofSource, group.namesInRows()), group.namesInStore());
+    PathUtils.delete(group.bucket.resolve("cluster"));
+    assertEquals(List.of(), group.unreadable());
+  }
+
+  @Test
+  void theSweepLeavesFilesThatNoBrokerHasWritten() throws IOException {
+    group.send("t", 0, 100);
+    group.settle();
+    Path note = Files.writeString(group.bucket.resolve("cluster/g0/000000000000-notes.txt"), "-");
+
+    group.settle();
+
+    assertTrue(Files.exists(note));
+  }
+
+  @Test
+  void aTimerStaysLocalAndIsNotCopiedForNothing() {
+    group.sendDelayed("t", 0, Duration.ofDays(2));
+    sendMany(0);
+
+    group.settle();
+
+    StoredRun timer = group.runs(Table.HELD).get(0);
+    assertTrue(group.messages.isArchived(first().logIndex()));
+    assertFalse(group.messages.isArchived(timer.logIndex()));
+    group.settle();
+    assertEquals(List.of(timer), group.runs(Table.HELD));
+    assertEquals(0, group.status().getLagBytes());
+  }
+
+  @Test
+  void aDelayedMessageIsRecentWhenItHasJustBecomeDue() {
+    group.sendDelayed("t", 1, AFTER);
+    sendMany(0);
+
+    group.pass(AFTER);
+    rounds(3);
+
+    assertTrue(group.status().getObjects() > 0);
+    assertTrue(
+        Iterables.getLast(group.runs(Table.RUNS)).logIndex() >= group.status().getEndIndex());
+  }
+
+  @Test
+  void aRowThatTheLedgerLacksKeepsItsObject() {
+    group.send("t", 0, 100);
+    group.settle();
+    var row = group.rows.committed().range(Table.RUNS, new byte[0], new byte[] {127}, 1).get(0);
+    group.purge("t", 0, 2);
+    group.rows.observe(new RowObserver() {});
+    group.rows.put(Table.RUNS, row.key(), row.value());
+    group.rows.commit();
+
+    group.pass(GRACE);
+    for (int round = 0; round < 3; round++) {
+      group.archiver.run();
+    }
+
+    assertEquals(1, group.status().getObjects());
+  }
+
+  @Test
+  void aBrokerWithoutTheUrlSaysWhyItCannotRead() {
+    group.send("t", 0, 100);
+    group.settle();
+    var without =
+        new ArchivedLog(
+            index -> Optional.empty(),
+            group.log::physicalFirst,
+            group.rows.committed(),
+            Optional.empty());
+
+    assertEquals(Optional.empty(), without.stored(first()));
+    assertEquals(Optional.of(ArchivedLog.NO_URL), without.archiveFailure(first().logIndex()));
+    assertEquals(
+        ArchivedLog.NO_URL,
+        Archiver.status(without, Optional.empty()).orElseThrow().getLastError());
+  }
+
+  private void sendMany(int queue) {
+    for (int i = 0; i < 10; i++) {
+      group.send("t", queue, 1_000);
+    }
+  }
+
+  private void rounds(int count) {
+    for (int i = 0; i < count; i++) {
+      group.round();
+    }
+  }
+
+  private StoredRun first() {
+    return group.runs(Table.RUNS).get(0);
+  }
+
+  private VerifyArchiveResponse verify() throws ReplicaControl.Refused {
+    return group.archiver.verify(VerifyArchiveRequest.getDefaultInstance());
+  }
+
+  private static ArchivedGroup.Interference failing(String failed) {
+    return (step, effect) -> {
+      if (step.equals(failed)) {
+        throw new IOException(step);
+      }
+      effect.run();
+    };
+  }
+}
