@@ -168,7 +168,7 @@ final class OneReplica extends LoneReplica {
   }
 
   private void require(String what, BooleanSupplier condition) {
-    if (!Waiting.until(DEADLINE, condition::getAsBoolean)) {
+    if (!Waiting.until(DEADLINE, condition)) {
       throw new IllegalStateException("not " + what + ": " + replica().archiveStatus());
     }
   }

@@ -130,7 +130,7 @@ final class Cleanup {
   }
 
   private boolean needsRewrite(ArchivedObject object, long liveBytes) {
-    boolean isLocal = object.getFromIndex() >= group.log().physicalFirst();
+    boolean isLocal = object.getToIndex() > group.log().physicalFirst();
     return group.access().options.after().isPresent()
         && (group.troubles().damaged().contains(object)
             ? isLocal || liveBytes < object.getBodyBytes()

@@ -142,6 +142,11 @@ final class ConsumerLink {
       case LOST -> response.getLost().getLeasesList().forEach(leases::remove);
       case DELIVERY -> delivered(response.getDelivery());
       case RECEIPT -> confirmed(response.getReceipt());
+      case PAUSED -> {
+        if (!response.getPaused().getMessage().contains("in the archive")) {
+          client.model().failed(name, response.getPaused().getMessage());
+        }
+      }
       default -> client.model().failed(name, response.getEventCase().name());
     }
   }
