@@ -4,7 +4,6 @@ import io.keelmq.common.ConfigurationException;
 import io.keelmq.server.Settings;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.URL;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica;
 
-import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import io.keelmq.broker.Leadership;
 import io.keelmq.broker.Membership;
 import io.keelmq.broker.MessageLog;
@@ -9,10 +8,6 @@ import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.Replica;
 import io.keelmq.broker.ReplicaControl;
-import io.keelmq.broker.ReplicaControl.DiskTrouble;
-import io.keelmq.broker.ReplicaControl.Plan;
-import io.keelmq.broker.ReplicaControl.Refused;
-import io.keelmq.broker.ReplicaControl.SnapshotStatus;
 import io.keelmq.broker.RowEvidence;
 import io.keelmq.broker.SnapshotCopy;
 import io.keelmq.broker.Unreachable;
@@ -33,7 +28,6 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.failpoint.Failpoint;
-import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.tls.TlsOptions;
 import io.keelmq.v1.ArchiveStatus;

@@ -3,20 +3,15 @@ package io.keelmq.broker.replica;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.archive.ArchiveOptions;
 import io.keelmq.broker.archive.FileStore;
-import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.replica.archive.ArchiveAccess;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.testing.TestCommands;
-import io.keelmq.server.Scheduler;
 import io.keelmq.v1.VerifyArchiveRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -35,27 +30,8 @@ class ArchiveTest {
   @BeforeEach
   void archiveSomeMessages() throws Exception {
     bucket = Files.createDirectories(folder.resolve("bucket"));
-    var options =
-        new ArchiveOptions(
-            "file://" + bucket,
-            Optional.of(Duration.ofMillis(200)),
-            Duration.ofMillis(200),
-            () -> new FileStore(bucket));
-    access = new ArchiveAccess(options, Scheduler.SYSTEM, new MemoryShare(1 << 20));
-    cluster = new SnapshotCluster(folder, 3);
-    for (var member : cluster.group.plan().members()) {
-      cluster.group.set(
-          member.node(), its -> SnapshotCluster.smallSegments(its).withArchive(access));
-    }
-    cluster.begin().raiseLevel();
-    cluster.send(60);
-    long last = cluster.group.leader().state().applied().index();
-    for (RaftReplica replica : cluster.group.replicas()) {
-      cluster.group.until(() -> replica.archiveStatus().orElseThrow().getEndIndex() > 0);
-      cluster.awaitApplied(replica);
-      cluster.snapshotTwice(replica);
-      cluster.group.until(() -> replica.status().logFirstIndex() > last - 40);
-    }
+    access = SnapshotCluster.archiveIn(bucket);
+    cluster = new SnapshotCluster(folder, 3).beginWithArchivedMessages(access);
   }
 
   @AfterEach

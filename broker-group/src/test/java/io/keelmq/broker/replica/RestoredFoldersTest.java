@@ -72,6 +72,43 @@ class RestoredFoldersTest {
   }
 
   @Test
+  void aRestoredGroupCopiesTheArchiveOfItsSource() throws Exception {
+    Path bucket = Files.createDirectories(folder.resolve("bucket"));
+    Path backup = folder.resolve("backup");
+    try (var access = SnapshotCluster.archiveIn(bucket)) {
+      String first;
+      Path ofSource;
+      try (var old =
+              new SnapshotCluster(folder.resolve("old"), 1).beginWithArchivedMessages(access);
+          SnapshotCopy lent = lend(old.group.leader())) {
+        oldGroup = old.group.plan().brokerGroup();
+        ofSource = bucket.resolve(old.group.plan().clusterId());
+        first = old.bodyAt(old.group.leader(), 0);
+        copy(lent, backup);
+      }
+
+      try (var restored = new SnapshotCluster(folder.resolve("new"), 1)) {
+        restore(backup, restored.group);
+        restored.group.set("n1", options -> inOldGroup(options).withArchive(access));
+        RaftReplica replica = restored.group.open("n1");
+        restored.group.until(
+            () ->
+                replica
+                    .archiveStatus()
+                    .filter(
+                        its ->
+                            its.getObjects() > 0
+                                && its.getInheritedObjects() + its.getRetiredObjects() == 0)
+                    .isPresent());
+
+        assertTrue(ofSource.resolve(oldGroup).toFile().list().length > 0);
+        Files.move(ofSource, folder.resolve("gone"));
+        assertEquals(first, restored.bodyAt(replica, 0));
+      }
+    }
+  }
+
+  @Test
   void aRestoredReplicaStartsAgain() throws Exception {
     Path backup = backUp(1, false);
     try (var restored = new SnapshotCluster(folder.resolve("new"), 1)) {

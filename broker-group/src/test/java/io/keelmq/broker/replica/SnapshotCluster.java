@@ -9,10 +9,15 @@ import com.alipay.sofa.jraft.storage.snapshot.Snapshot;
 import com.alipay.sofa.jraft.storage.snapshot.local.LocalSnapshotMetaTable;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl;
+import io.keelmq.broker.archive.ArchiveOptions;
+import io.keelmq.broker.archive.FileStore;
+import io.keelmq.broker.memory.MemoryShare;
+import io.keelmq.broker.replica.archive.ArchiveAccess;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.raftlog.SegmentedLogOptions.Sync;
+import io.keelmq.server.Scheduler;
 import io.keelmq.testing.Progress;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.RaiseFeatureLevel;
@@ -74,12 +79,34 @@ public final class SnapshotCluster implements AutoCloseable {
     return this;
   }
 
-  /** Raises the group to the newest feature level. No broker reports levels to these replicas. */
-  void raiseLevel() {
+  /** An archive that takes messages, and deletes objects, after a fraction of a second. */
+  static ArchiveAccess archiveIn(Path bucket) {
+    Duration soon = Duration.ofMillis(200);
+    var options =
+        new ArchiveOptions(
+            "file://" + bucket, Optional.of(soon), soon, () -> new FileStore(bucket));
+    return new ArchiveAccess(options, Scheduler.SYSTEM, new MemoryShare(1 << 20));
+  }
+
+  /** Returns when no replica has the first messages in its log. */
+  SnapshotCluster beginWithArchivedMessages(ArchiveAccess access) throws Exception {
+    for (var member : group.plan().members()) {
+      group.set(member.node(), options -> smallSegments(options).withArchive(access));
+    }
+    begin();
+    // No broker reports levels to these replicas.
     for (int level = LevelRange.FIRST + 1; level <= LevelRange.NEWEST; level++) {
       group.apply(
           Commands.of(RaiseFeatureLevel.newBuilder().setLevel(level).setSoftwareVersion("test")));
     }
+    long first = group.leader().state().applied().index();
+    send(60);
+    for (RaftReplica replica : group.replicas()) {
+      awaitApplied(replica);
+      snapshotTwice(replica);
+      group.until(() -> replica.status().logFirstIndex() > first + 20);
+    }
+    return this;
   }
 
   /** Sends {@code count} more messages, each in its own entry. */

@@ -11,14 +11,14 @@ public final class ArchiveAccess implements AutoCloseable {
   final ArchiveOptions options;
   final ObjectStore store;
   final ArchiveReader reader;
-  final Arrivals arrivals;
+  final FetchedBodies fetchedBodies;
 
   /** Makes no connection. */
   public ArchiveAccess(ArchiveOptions options, Scheduler scheduler, MemoryShare cache) {
     this.options = options;
     this.store = options.store().get();
     this.reader = new ArchiveReader(store, scheduler, cache);
-    this.arrivals = new Arrivals(scheduler::nanoTime);
+    this.fetchedBodies = new FetchedBodies(scheduler::nanoTime);
   }
 
   @Override

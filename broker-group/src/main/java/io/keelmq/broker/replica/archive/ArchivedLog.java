@@ -115,9 +115,9 @@ public final class ArchivedLog implements MessageLog {
     if (access.isEmpty()) {
       return Optional.empty();
     }
-    Arrivals arrivals = access.get().arrivals;
-    var key = new Arrivals.Key(object.getName(), run.address(), run.storedBytes());
-    Optional<ByteBuffer> arrived = arrivals.take(key);
+    FetchedBodies fetchedBodies = access.get().fetchedBodies;
+    var key = new FetchedBodies.Key(object.getName(), run.address(), run.storedBytes());
+    Optional<ByteBuffer> arrived = fetchedBodies.take(key);
     if (arrived.isPresent()) {
       return arrived;
     }
@@ -129,7 +129,7 @@ public final class ArchivedLog implements MessageLog {
         (body, failure) -> {
           if (failure == null) {
             troubles.wasRead(object);
-            arrivals.offer(key, body);
+            fetchedBodies.offer(key, body);
           } else {
             troubles.readFailed(object, ArchiveException.of(failure));
           }

@@ -58,7 +58,7 @@ public final class Archiver {
   }
 
   private final Group group;
-  private final Checks checks;
+  private final ArchiveChecks checks;
   private final DueSegments segments;
   private final Uploads uploads;
   private final Sweep sweep;
@@ -85,7 +85,7 @@ public final class Archiver {
       Path work) {
     this.group =
         new Group(host, folder, messages.access.orElseThrow(), messages, log, state, bodies, work);
-    this.checks = new Checks(group);
+    this.checks = new ArchiveChecks(group);
     this.segments = new DueSegments(group);
     this.uploads = new Uploads(group, checks);
     this.sweep = new Sweep(group);

@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes objects, verifies them in the store, and commits them. Owned by the archiver's thread. */
-record Uploads(Group group, Checks checks) {
+record Uploads(Group group, ArchiveChecks checks) {
   private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
 
   /** Archives the oldest due segment, or seals one. Returns whether another one may be due. */

@@ -4,7 +4,6 @@ import io.keelmq.broker.state.table.CachedRow;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
-import io.keelmq.broker.state.table.TableReads.Row;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;

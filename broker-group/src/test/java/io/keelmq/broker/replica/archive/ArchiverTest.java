@@ -207,6 +207,19 @@ class ArchiverTest {
   }
 
   @Test
+  void aFollowerReportsAReplacementThatItCannotFind() throws IOException {
+    group.send("t", 0, 100);
+    group.settle();
+    group.newArchiver(new ObjectFolder("elsewhere", "g0"), group.newLog()).run();
+    group.leads = false;
+    PathUtils.delete(group.bucket.resolve("elsewhere"));
+
+    rounds(1);
+
+    assertTrue(group.status().getDamaged(0).getProblem().contains("missing"));
+  }
+
+  @Test
   void aRestoredClusterCopiesTheObjectsOfItsSourceAndNeverDeletesThem() throws IOException {
     sendMany(0);
     sendMany(1);

@@ -97,7 +97,7 @@ class ConsumeTest {
     publish(run("t", 0, "old"));
     TestConsumer consumer = open(1, "c", 10);
     Delivery first = consumer.delivery();
-    cluster.group.archive.turnOn();
+    cluster.group.archive.endAt(cluster.group.applied());
     cluster.group.archive.goDown(Duration.ofSeconds(40));
     consumer.settle(TestConsumer.settlement(SettlementKind.RELEASE, first));
     consumer.receipt();

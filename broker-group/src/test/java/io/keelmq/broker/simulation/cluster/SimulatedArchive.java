@@ -25,7 +25,7 @@ public final class SimulatedArchive {
   /** When each fetch ends, or has ended. */
   private final Map<Read, Long> fetches = new HashMap<>();
 
-  private boolean isOn;
+  private long endIndex;
   private long downUntilNanos;
   private long bodiesRead;
 
@@ -35,7 +35,12 @@ public final class SimulatedArchive {
 
   /** From now on, an entry is archived as soon as another one follows it. */
   public void turnOn() {
-    isOn = true;
+    endAt(Long.MAX_VALUE);
+  }
+
+  /** The same, but this entry and the later ones stay local. */
+  public void endAt(long index) {
+    endIndex = index;
   }
 
   public void goDown() {
@@ -51,8 +56,8 @@ public final class SimulatedArchive {
     return bodiesRead;
   }
 
-  boolean isOn() {
-    return isOn;
+  long endIndex() {
+    return endIndex;
   }
 
   Optional<String> failure() {

@@ -310,8 +310,7 @@ final class SimulatedReplica implements Replica {
 
       @Override
       public boolean isArchived(long index) {
-        return archive.isOn()
-            && index < appliedIndex
+        return index < Math.min(archive.endIndex(), appliedIndex)
             && group.entry(index) instanceof RaftGroup.Proposed entry
             && entry.content().command().runs().stream()
                 .allMatch(run -> run.placing().equals(Placing.AT_ONCE));

@@ -14,16 +14,17 @@ import java.util.Optional;
  * segments. Owned by the archiver's thread, but any thread may call {@link #problemOf} and {@link
  * #checkedIndex}.
  */
-final class Checks {
+final class ArchiveChecks {
   /** An operator may have restored a damaged object. */
   private static final Duration RECHECK = Duration.ofMinutes(10);
 
   private final Group group;
 
   private volatile long checkedIndex;
+  private long checkedVersion;
   private long recheckedMillis;
 
-  Checks(Group group) {
+  ArchiveChecks(Group group) {
     this.group = group;
   }
 
@@ -47,6 +48,10 @@ final class Checks {
       }
     }
 
+    if (checkedVersion != list.version()) {
+      checkReplacements(list);
+      checkedVersion = list.version();
+    }
     checkedIndex = Math.max(checkedIndex, Math.min(group.log().physicalFirst(), list.endIndex()));
     for (ArchivedObject object : list.from(checkedIndex)) {
       if (troubles.damaged().contains(object) || group.log().last() < object.getToIndex()) {
@@ -75,6 +80,17 @@ final class Checks {
           ObjectCheck.verify(group.store(), ObjectList.inStore(object));
           requireCovered(object, object.getFromIndex());
         });
+  }
+
+  /** A leader with another store is found while the replaced objects still exist. */
+  private void checkReplacements(ObjectList list) throws IOException {
+    for (ArchivedObject object : list.objects()) {
+      if (object.getToIndex() <= checkedIndex
+          && ObjectFolder.versionOf(object.getName()).orElse(0L) >= checkedVersion) {
+        problemIn(() -> requireCovered(object, object.getFromIndex()))
+            .ifPresent(problem -> group.troubles().checked(object, Optional.of(problem)));
+      }
+    }
   }
 
   /**

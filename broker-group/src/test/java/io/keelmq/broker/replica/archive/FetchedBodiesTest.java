@@ -7,11 +7,11 @@ import io.keelmq.broker.state.model.BodyAddress;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-class ArrivalsTest {
-  private static final int LARGE = (int) Arrivals.MAX_BYTES;
+class FetchedBodiesTest {
+  private static final int LARGE = (int) FetchedBodies.MAX_BYTES;
 
   private long nowNanos;
-  private final Arrivals arrivals = new Arrivals(() -> nowNanos);
+  private final FetchedBodies fetchedBodies = new FetchedBodies(() -> nowNanos);
 
   @Test
   void aBodyKeepsItsPlaceUntilItIsTaken() {
@@ -30,21 +30,21 @@ class ArrivalsTest {
   void aBodyWhoseReaderIsGoneLosesItsPlace() {
     offer(1);
 
-    nowNanos += Arrivals.KEEP.toNanos() + 1;
+    nowNanos += FetchedBodies.KEEP.toNanos() + 1;
     offer(2);
 
     assertTrue(take(2));
   }
 
   private void offer(long index) {
-    arrivals.offer(key(index), ByteBuffer.allocate(LARGE));
+    fetchedBodies.offer(key(index), ByteBuffer.allocate(LARGE));
   }
 
   private boolean take(long index) {
-    return arrivals.take(key(index)).isPresent();
+    return fetchedBodies.take(key(index)).isPresent();
   }
 
-  private static Arrivals.Key key(long index) {
-    return new Arrivals.Key("object", new BodyAddress(index, 0), LARGE);
+  private static FetchedBodies.Key key(long index) {
+    return new FetchedBodies.Key("object", new BodyAddress(index, 0), LARGE);
   }
 }

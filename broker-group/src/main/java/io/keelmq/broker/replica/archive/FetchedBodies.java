@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
  * Keeps fetched bodies until their readers try again. Many readers push each other's chunks out of
  * the reader's cache, and without this none of them might ever find its body. Thread-safe.
  */
-final class Arrivals {
+final class FetchedBodies {
   /** A single body may be larger. */
   static final long MAX_BYTES = 4L << 20;
 
@@ -30,7 +30,7 @@ final class Arrivals {
   private final Map<Key, Arrival> bodies = new HashMap<>();
   private long bytes;
 
-  Arrivals(LongSupplier nanos) {
+  FetchedBodies(LongSupplier nanos) {
     this.nanos = nanos;
   }
 
@@ -42,7 +42,7 @@ final class Arrivals {
     }
     if (bytes + sizeOf(key) > MAX_BYTES) {
       bodies.values().removeIf(old -> old.isTaken().get() || now - old.nanos() > KEEP.toNanos());
-      bytes = bodies.keySet().stream().mapToLong(Arrivals::sizeOf).sum();
+      bytes = bodies.keySet().stream().mapToLong(FetchedBodies::sizeOf).sum();
     }
     if (bytes == 0 || bytes + sizeOf(key) <= MAX_BYTES) {
       // A copy, because a slice would keep its whole block.
