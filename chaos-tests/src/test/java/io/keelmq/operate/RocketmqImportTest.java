@@ -3,6 +3,7 @@ package io.keelmq.operate;
 import static io.keelmq.operate.Operator.assertHas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.bench.access.SecureSetup;
@@ -48,6 +49,7 @@ class RocketmqImportTest {
   private RocketmqProgram rocketmq;
   private int stages;
   private String nameServer;
+  private String javaOption = "";
 
   @AfterEach
   void stopRocketmq() {
@@ -70,7 +72,7 @@ class RocketmqImportTest {
             "group audit has a lag of 270 in topic orders: it gets these messages here",
             "group billing has a lag of 260 in topic orders: it gets these messages here",
             "orders: copied 300, present 0, missed 0, groups moved 2"),
-        importWithExitCode(0).lines().filter(line -> !line.startsWith("Picked up ")).toList());
+        ownLines(importWithExitCode(0)));
     assertEquals(Map.of(0, 30L, 1, 0L, 2, 0L), offsets("audit"));
     assertEquals(Map.of(0, 0L, 1, 0L, 2, 40L), offsets("billing"));
     Message unusual = order(0, 0);
@@ -192,6 +194,24 @@ class RocketmqImportTest {
         "orders: copied 50,");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"rocketmq-4.9.7", "rocketmq"})
+  void saysInOneLineWhichNameDoesNotResolve(String tool) throws Exception {
+    Tools.require("mvn");
+    home = CachedTool.folder(tool);
+    nameServer = "rocketmq.invalid:9876";
+    // An empty file of hosts takes the place of the DNS.
+    javaOption = "-Djdk.net.hosts.file=" + Files.createFile(folder.resolve("hosts"));
+
+    assertLinesMatch(
+        List.of("keelmq: RocketMQ: cannot connect to rocketmq.invalid:9876. Check .*"),
+        ownLines(importWithExitCode(1, "--plan")));
+  }
+
+  private static List<String> ownLines(String output) {
+    return output.lines().filter(line -> !line.startsWith("Picked up ")).toList();
+  }
+
   private void startRocketmq(String tool, String program, int ports) throws Exception {
     Tools.require("mvn");
     home = CachedTool.folder(tool);
@@ -249,8 +269,8 @@ class RocketmqImportTest {
     command.addAll(List.of("import", "rocketmq", "--from", nameServer, "--rocketmq-home=" + home));
     command.addAll(List.of(options));
     // RocketMQ's SDK must not write to the real home folder.
-    return Processes.builder(
-            folder, Map.of("KEELMQ_JAVA_OPTS", "-Duser.home=" + folder), log, command)
+    String java = "-Duser.home=" + folder + " " + javaOption;
+    return Processes.builder(folder, Map.of("KEELMQ_JAVA_OPTS", java), log, command)
         .redirectErrorStream(true)
         .redirectOutput(log.toFile())
         .start();

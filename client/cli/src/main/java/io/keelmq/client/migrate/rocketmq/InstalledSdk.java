@@ -24,7 +24,7 @@ import org.apache.rocketmq.common.message.MessageConst;
 import org.apache.rocketmq.common.message.MessageDecoder;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.sysflag.MessageSysFlag;
-import org.apache.rocketmq.remoting.exception.RemotingException;
+import org.apache.rocketmq.remoting.exception.RemotingConnectException;
 import org.apache.rocketmq.remoting.exception.RemotingSendRequestException;
 import org.apache.rocketmq.remoting.exception.RemotingTimeoutException;
 import org.apache.rocketmq.remoting.netty.NettyClientConfig;
@@ -107,10 +107,14 @@ public final class InstalledSdk implements Sdk {
           Objects.requireNonNullElse(answer.getRemark(), ""),
           Objects.requireNonNullElse(answer.getExtFields(), Map.of()),
           orEmpty(answer.getBody()));
+    } catch (RemotingConnectException e) {
+      // The SDK's message lacks an address whose name does not resolve.
+      throw new IOException(
+          "RocketMQ: cannot connect to %s. Check that the name resolves and the server runs"
+              .formatted(address),
+          e);
     } catch (RemotingSendRequestException | RemotingTimeoutException e) {
       throw new IOException("RocketMQ: " + e.getMessage() + adviceOnTls(address), e);
-    } catch (RemotingException e) {
-      throw new IOException("RocketMQ: " + e.getMessage(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while waiting for RocketMQ", e);
