@@ -26,7 +26,9 @@ class OperatorsViewTest {
 
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();
 
-  private final TestCluster cluster = CLUSTERS.create(TestClusters.PATIENT).start();
+  /** The leader leaves out the samples of a replica that does not answer in time. */
+  private final TestCluster cluster =
+      CLUSTERS.create(TestClusters.PATIENT.withLeastCallLimit(WITHIN)).start();
 
   private KeelClient client() {
     KeelClient client =

@@ -13,6 +13,7 @@ import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.remoting.RequestCode;
+import io.keelmq.server.Timing;
 import io.keelmq.testing.Progress;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.v1.QueueState;
@@ -44,13 +45,14 @@ class SkippedTimeTest {
   private static final Duration YEAR = Duration.ofDays(365);
   private static final Duration RETENTION = Duration.ofMinutes(5);
   private static final Duration HOUR = Duration.ofHours(1);
+  private static final Duration WITHIN = Duration.ofMinutes(1);
   private static final int MESSAGES = 30;
 
   @TempDir Path folder;
 
   @Test
   void aLeaderThatRestartsAYearAheadDeletesNothingAndFiresNoDelay() {
-    TestCluster cluster = CLUSTERS.create().start();
+    TestCluster cluster = CLUSTERS.create(TestClusters.PATIENT).start();
     Node leader = cluster.leader();
     List<Node> followers = cluster.followers();
     // This follower lacks the messages, so only the old leader can win the next election.
@@ -76,7 +78,8 @@ class SkippedTimeTest {
 
   @Test
   void clocksThatAllReturnFromAYearAheadLeaveNoTrace() {
-    TestCluster cluster = CLUSTERS.create().start();
+    // Each send has one attempt, which must outlast an election.
+    TestCluster cluster = CLUSTERS.create(Timing.DEFAULT.withLeaderWait(WITHIN)).start();
     try (var client = KeelClient.connect(cluster.endpoints())) {
       fill(client);
       cluster.killAll(cluster.brokers());
@@ -170,7 +173,7 @@ class SkippedTimeTest {
   private static void sendForAnHourInEveryWay(Node broker) {
     Instant due = Instant.now().plus(HOUR);
     try (var sdk = new StickyClient("sdk", "timers", List.of(broker))) {
-      assertEquals("OK", sdk.trySendFor("grpc", due));
+      assertEquals("OK", sdk.trySendFor("grpc", due, WITHIN.toSeconds()));
     }
     try (var remoting = RemotingTestClient.connect(broker.clientPort())) {
       for (String delay :

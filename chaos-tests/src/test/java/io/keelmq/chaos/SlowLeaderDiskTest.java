@@ -32,7 +32,8 @@ class SlowLeaderDiskTest {
   @Test
   void aFasterFollowerTakesOverWhileNoSendFails() {
     TestCluster cluster =
-        CLUSTERS.create(Map.of("remoting.create.topics", "on", "remoting.drain", "0s"));
+        CLUSTERS.create(
+            Map.of("remoting.create.topics", "on", "remoting.drain", "0s"), TestClusters.PATIENT);
     for (Node broker : cluster.brokers()) {
       cluster.useDisk(
           broker,

@@ -101,10 +101,10 @@ final class StickyClient implements AutoCloseable {
   }
 
   /** As {@link #trySend}, for a delayed message. */
-  String trySendFor(String messageId, Instant due) {
+  String trySendFor(String messageId, Instant due, long seconds) {
     return trySend(
         messageId,
-        ATTEMPT_SECONDS,
+        seconds,
         SystemProperties.newBuilder()
             .setMessageType(MessageType.DELAY)
             .setDeliveryTimestamp(Timestamp.newBuilder().setSeconds(due.getEpochSecond())));

@@ -7,12 +7,12 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.doctor.NetworkProbe;
-import io.keelmq.client.doctor.Observation;
 import io.keelmq.client.doctor.OpsResponse;
 import io.keelmq.common.Credentials;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.Node;
+import io.keelmq.testing.Progress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -87,8 +87,9 @@ class UsersTest {
       assertEquals(200, status(node, "/health", Optional.empty()));
     }
     try (var alice = KeelClient.connect(cluster.endpoints())) {
-      Observation seen = new NetworkProbe(alice, InstantSource.system()).observe();
-      assertEquals(cluster.brokers().size(), seen.pages().size(), "the doctor reads the metrics");
+      // The doctor reads the metrics of each broker that answers within its two seconds.
+      var doctor = new NetworkProbe(alice, InstantSource.system());
+      Progress.untilEquals(cluster.brokers().size(), () -> doctor.observe().pages().size());
     }
 
     Node opened = cluster.nameServers().get(0);

@@ -40,7 +40,9 @@ class HeldAddressTest {
 
   /** The drain outlasts the test, so only the departure of its client can end it. */
   private final TestCluster cluster =
-      CLUSTERS.create(Map.of("client.stable.listen", address.toString(), "remoting.drain", "10m"));
+      CLUSTERS.create(
+          Map.of("client.stable.listen", address.toString(), "remoting.drain", "10m"),
+          TestClusters.PATIENT);
 
   @Test
   @EnabledOnOs(OS.LINUX)

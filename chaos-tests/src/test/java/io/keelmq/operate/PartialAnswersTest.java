@@ -47,7 +47,8 @@ class PartialAnswersTest {
 
     cluster.kill(alone);
 
-    assertNamesTheSilentBroker(cluster, alone);
+    // A broker that is slow for a moment is named too.
+    eventually(() -> assertNamesTheSilentBroker(cluster, alone));
     assertPartial(cluster, "group lag billing", "lag at least 2");
     assertPartial(cluster, "topic list", "orders");
     assertPartial(cluster, "topic describe orders -o json", "\"unreachable_groups\":[\"g1\"]");

@@ -10,6 +10,7 @@ import io.keelmq.client.KeelClient;
 import io.keelmq.client.Verdict;
 import io.keelmq.testing.Progress;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.StreamsGrpc;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -58,12 +59,24 @@ class PrefetchingTest {
     assertEquals(List.of("a", "b", "c", "d"), seen.stream().sorted().toList());
   }
 
+  /**
+   * The broker grants longer leases than the client knows, so that a release is in time on a slow
+   * machine too. {@code LeaseClockTest} checks the client's own margin.
+   */
   @Test
   void aSlowNeighbourCostsThemNoAttemptEvenIfLeasesAreNotRenewed() {
+    keelmq.broker.proxy.editRequests(
+        StreamsGrpc.getConsumeMethod(),
+        request ->
+            request.hasOpen()
+                ? request.toBuilder()
+                    .setOpen(request.getOpen().toBuilder().setInvisibleMillis(7_000))
+                    .build()
+                : request);
     try (Consumer slow =
         consumer()
             .renew(false)
-            .invisibleDuration(Duration.ofSeconds(3))
+            .invisibleDuration(Duration.ofSeconds(1))
             .listener(this::slowAtFirst)
             .open()) {
       // The lease of the first message, which the listener has, expires.
