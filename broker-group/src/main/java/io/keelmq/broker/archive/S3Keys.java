@@ -33,13 +33,14 @@ record S3Keys(String id, String secret, Optional<String> sessionToken) {
    * @throws ConfigurationException if there are none. The supplier may throw it later too
    */
   static Supplier<S3Keys> source(Optional<Path> file, Map<String, String> environment) {
-    Supplier<S3Keys> source =
-        file.isPresent()
-            ? () -> read(file.get())
-            : () ->
-                of(environment, "the environment, or in the file " + ArchiveOptions.CREDENTIALS);
-    source.get();
-    return source;
+    S3Keys first =
+        file.map(S3Keys::read)
+            .orElseGet(
+                () ->
+                    of(
+                        environment,
+                        "the environment, or in the file " + ArchiveOptions.CREDENTIALS));
+    return () -> file.map(S3Keys::read).orElse(first);
   }
 
   @Override

@@ -69,6 +69,7 @@ final class S3Store implements ObjectStore {
             .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
             .httpClientBuilder(
                 UrlConnectionHttpClient.builder()
+                    .proxyConfiguration(proxy -> proxy.useEnvironmentVariablesValues(false))
                     .connectionTimeout(attemptTime)
                     .socketTimeout(attemptTime.multipliedBy(3)))
             .overrideConfiguration(

@@ -8,10 +8,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.server.Settings;
+import java.io.File;
 import java.io.IOException;
+import java.lang.reflect.AccessibleObject;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -37,6 +44,29 @@ class ArchiveOptionsTest {
     assertEquals("file:///mnt/old", options.url());
     assertEquals(Optional.of(Duration.ofDays(2)), options.after());
     assertInstanceOf(FileStore.class, options.store().get());
+  }
+
+  /** The JUnit extension has no SDK. */
+  @Test
+  void aFolderNeedsNoClassOfTheSdk() throws Exception {
+    var jars = new ArrayList<URL>();
+    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+      if (!entry.contains("awssdk")) {
+        jars.add(Path.of(entry).toUri().toURL());
+      }
+    }
+    try (var withoutSdk =
+        new URLClassLoader(jars.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+      Constructor<?> test = withoutSdk.loadClass(getClass().getName()).getDeclaredConstructor();
+      Method readsAFolder = test.getDeclaringClass().getDeclaredMethod("readsAFolder");
+      AccessibleObject.setAccessible(new AccessibleObject[] {test, readsAFolder}, true);
+
+      readsAFolder.invoke(test.newInstance());
+
+      assertThrows(
+          ClassNotFoundException.class,
+          () -> withoutSdk.loadClass("software.amazon.awssdk.services.s3.S3Client"));
+    }
   }
 
   @Test
