@@ -13,6 +13,7 @@ import io.keelmq.bench.growth.LostMajorityBench;
 import io.keelmq.bench.growth.ScalingBench;
 import io.keelmq.bench.load.Arguments;
 import io.keelmq.bench.recovery.FailoverBench;
+import io.keelmq.bench.size.ArchiveBench;
 import io.keelmq.bench.size.SizeBench;
 import io.keelmq.bench.stress.Stress;
 import io.keelmq.local.LocalProgram;
@@ -34,6 +35,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "bench",
     subcommands = {
+      ArchiveBench.class,
       CompareBench.class,
       FailoverBench.class,
       FairnessBench.class,

@@ -16,7 +16,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import org.apache.commons.io.IOUtils;
@@ -37,6 +39,7 @@ public final class Forwarder implements AutoCloseable {
   private final ThreadFactory threads = Daemons.named("keelmq-forwarder");
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private final AtomicInteger connections = new AtomicInteger();
+  private final AtomicLong returnedBytes = new AtomicLong();
 
   private Forwarder(ServerSocket server, ToIntFunction<Node> target, Duration delay) {
     this.server = server;
@@ -75,6 +78,11 @@ public final class Forwarder implements AutoCloseable {
   /** The number of connections so far. */
   public int connections() {
     return connections.get();
+  }
+
+  /** The bytes that it has forwarded to clients so far. */
+  public long returnedBytes() {
+    return returnedBytes.get();
   }
 
   /**
@@ -120,8 +128,8 @@ public final class Forwarder implements AutoCloseable {
       return;
     }
     sockets.add(broker.get());
-    threads.newThread(() -> copy(broker.get(), client)).start();
-    copy(client, broker.get());
+    threads.newThread(() -> copy(broker.get(), client, returnedBytes::addAndGet)).start();
+    copy(client, broker.get(), bytes -> {});
   }
 
   private Optional<Socket> connect(List<Node> brokers, Predicate<Node> isWanted) {
@@ -137,7 +145,7 @@ public final class Forwarder implements AutoCloseable {
     return Optional.empty();
   }
 
-  private void copy(Socket from, Socket to) {
+  private void copy(Socket from, Socket to, IntConsumer counter) {
     try {
       to.setTcpNoDelay(true);
       InputStream input = from.getInputStream();
@@ -154,6 +162,7 @@ public final class Forwarder implements AutoCloseable {
           delayed = input.available();
           delay();
         }
+        counter.accept(read);
         to.getOutputStream().write(buffer, 0, read);
       }
     } catch (IOException e) {

@@ -1,13 +1,11 @@
 package io.keelmq.bench.compare;
 
 import com.google.gson.Gson;
-import io.keelmq.local.ClusterFailure;
+import io.keelmq.bench.load.Checkout;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.SystemCommand;
 import java.io.File;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,8 +18,6 @@ enum ClientLibrary {
   REMOTING("RemotingAdapter", 8, 1_000),
   SDK("SdkAdapter", 8, 512),
   KAFKA("KafkaAdapter", 1, 20_000);
-
-  private static final Duration PREPARE_WITHIN = Duration.ofMinutes(15);
 
   final String adapter;
 
@@ -61,7 +57,7 @@ enum ClientLibrary {
       case REMOTING -> tool("rocketmq");
       // The SDK cannot create topics. Its jar comes first, because it has its own stubs.
       case SDK ->
-          inCheckout("target/sdk/java/rocketmq-client-java-5.2.0.jar")
+          Checkout.file("target/sdk/java/rocketmq-client-java-5.2.0.jar")
               + File.pathSeparator
               + tool("rocketmq");
       case KAFKA -> tool("kafka");
@@ -87,27 +83,14 @@ enum ClientLibrary {
             "-cp",
             classPath,
             "-sourcepath",
-            inCheckout("src/test/compare"),
-            inCheckout("src/test/compare/" + adapter + ".java")));
-    SystemCommand.output(javac, PREPARE_WITHIN);
+            Checkout.file("src/test/compare"),
+            Checkout.file("src/test/compare/" + adapter + ".java")));
+    SystemCommand.output(javac, Checkout.PREPARE_WITHIN);
     return classPath;
   }
 
+  /** The class path of a tool of {@code scripts/tools}. */
   static String tool(String name) {
-    List<String> command = List.of(inCheckout("../scripts/tools"), name);
-    // Only the first call can have Maven's messages before the folder.
-    SystemCommand.output(command, PREPARE_WITHIN);
-    return SystemCommand.output(command) + "/lib/*";
-  }
-
-  static String inCheckout(String name) {
-    Path file = Path.of(System.getProperty("keelmq.module", ""), name).toAbsolutePath().normalize();
-    if (!Files.exists(file)) {
-      throw new ClusterFailure(
-          ClusterFailure.Kind.PRECONDITION,
-          "the clients of RocketMQ and Kafka need scripts/bench of a built checkout: there is no "
-              + file);
-    }
-    return file.toString();
+    return Checkout.tool(name) + "/lib/*";
   }
 }

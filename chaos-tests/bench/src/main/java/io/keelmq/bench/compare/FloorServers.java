@@ -1,5 +1,6 @@
 package io.keelmq.bench.compare;
 
+import io.keelmq.bench.load.Checkout;
 import io.keelmq.local.Node;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
@@ -15,7 +16,7 @@ final class FloorServers {
 
   static Servers start(Contender contender, Path folder) throws IOException {
     var jvms = new Jvms(folder, folder.toString(), contender.jvm());
-    String source = ClientLibrary.inCheckout("src/test/compare/Floor.java");
+    String source = Checkout.file("src/test/compare/Floor.java");
     List<Node> nodes = new PortPlan.Free(Seed.fresh().random()).place(3, 0);
     Node leader = nodes.get(2);
     var pids = new ArrayList<Long>();

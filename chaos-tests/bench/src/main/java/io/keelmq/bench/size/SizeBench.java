@@ -3,7 +3,6 @@ package io.keelmq.bench.size;
 import io.keelmq.bench.load.Arguments;
 import io.keelmq.bench.load.Scorecard;
 import io.keelmq.bench.load.Testbed;
-import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.ProcessStatus;
 import java.nio.file.Path;
@@ -101,19 +100,11 @@ public final class SizeBench implements Callable<Integer> {
     Duration patience = Duration.ofSeconds(waitSeconds);
     var card = new Scorecard(format, System.out::println);
     for (Row row : rows) {
-      card.beginRow(row.toString());
       try (var bed =
           Testbed.create(
               home, options -> options.withBrokers(brokers).withBrokerSettings(settings(row)))) {
-        try {
-          bed.start(1, patience);
-          measure(row, new Trial(bed, home, scale, Duration.ofSeconds(seconds), patience, card));
-        } catch (RuntimeException e) {
-          // A cluster that breaks at its size is a result, and the other rows still run.
-          card.fail(
-              "remaining_figures", e instanceof ClusterFailure ? e.getMessage() : e.toString());
-          System.err.println("the logs of the row are in " + bed.keepLogs(Optional.empty()));
-        }
+        new Trial(bed, home, scale, Duration.ofSeconds(seconds), patience, card)
+            .run(row.toString(), trial -> measure(row, trial));
       }
     }
     return card.allMet() ? 0 : 1;

@@ -6,11 +6,9 @@ import io.keelmq.bench.load.Scorecard;
 import io.keelmq.bench.load.Sends;
 import io.keelmq.bench.load.Stage;
 import io.keelmq.bench.load.Usage;
-import io.keelmq.local.DiskUse;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Node;
 import io.keelmq.local.OpsProbe;
-import io.keelmq.local.ReplicaConnection;
 import io.keelmq.local.Waiting;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -30,7 +28,6 @@ final class StoredRow {
 
   private static final int MESSAGES = 100_000_000;
   private static final String TOPIC = "stored";
-  private static final String SEGMENT_SUFFIX = ".seg";
   private static final int OLD_BODY_BYTES = 64 << 10;
   private static final Duration SHORT_RETENTION = Duration.ofSeconds(20);
   private static final Traffic.Load WORK = new Traffic.Load(0, 64, 100);
@@ -88,11 +85,9 @@ final class StoredRow {
     trial.createTopic(topic, Duration.ZERO);
     var sends = new Sends(topic, new byte[OLD_BODY_BYTES], 64);
     sends.fill(trial.client(), SEGMENT_BYTES / OLD_BODY_BYTES);
-    try (var leader = new ReplicaConnection(cluster.leader())) {
-      long index = leader.status().getAppliedIndex();
-      sends.fill(trial.client(), SEGMENT_BYTES / OLD_BODY_BYTES);
-      return index;
-    }
+    long index = trial.appliedIndex();
+    sends.fill(trial.client(), SEGMENT_BYTES / OLD_BODY_BYTES);
+    return index;
   }
 
   private void grow(int from, int to) {
@@ -109,7 +104,7 @@ final class StoredRow {
   }
 
   private void expire(String topic, long index) {
-    if (!isOnDisk(index)) {
+    if (!trial.isOnDisk(index)) {
       card.skip(
           "space_freed_seconds", "the store is so small that its oldest messages were relocated");
       return;
@@ -119,25 +114,14 @@ final class StoredRow {
         .admin()
         .alterTopic(topic, OptionalInt.empty(), Optional.of(Duration.ofSeconds(1)));
     card.add(
-        "space_freed_seconds", trial.secondsUntil(() -> !isOnDisk(index)), Requirement.atMost(30));
-  }
-
-  /** Whether any broker has a segment up to this index, in its log or linked into a snapshot. */
-  private boolean isOnDisk(long index) {
-    return cluster.brokers().stream()
-        .flatMap(broker -> DiskUse.files(cluster.dataDir(broker)).keySet().stream())
-        .map(file -> file.getFileName().toString())
-        .filter(name -> name.endsWith(SEGMENT_SUFFIX))
-        .anyMatch(name -> Long.parseLong(name.replace(SEGMENT_SUFFIX, "")) <= index);
+        "space_freed_seconds",
+        trial.secondsUntil(() -> !trial.isOnDisk(index)),
+        Requirement.atMost(30));
   }
 
   private void rebuild(Stage stage) {
-    Node follower = cluster.followers().get(0);
     try (var traffic = Traffic.start(trial, "rebuild-" + stage, Duration.ZERO, DURING_REBUILD)) {
-      long began = System.nanoTime();
-      cluster.wipe(follower, Duration.ZERO);
-      cluster.awaitVoter(follower, trial.patience());
-      card.add("rebuild_seconds", (System.nanoTime() - began) / 1e9);
+      card.add("rebuild_seconds", trial.rebuildSeconds());
       traffic.finish("rebuild_missing_messages");
     }
   }

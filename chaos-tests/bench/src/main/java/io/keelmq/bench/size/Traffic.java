@@ -21,6 +21,9 @@ final class Traffic implements AutoCloseable {
    */
   record Load(int perSecond, int inFlight, int bodyBytes) {}
 
+  /** From when a send was due, to its receipt and to its arrival at the consumer. */
+  record Delays(double sendMillis, double deliveryMillis) {}
+
   static final Load LIGHT = new Load(50, 1_000, 100);
 
   private final Trial trial;
@@ -88,6 +91,14 @@ final class Traffic implements AutoCloseable {
     long messages = run.acknowledged() - before;
     trial.card().add("messages_per_second", messages / cost.seconds());
     trial.reportCost("message", cost, messages);
+  }
+
+  Delays p99During(Runnable work) {
+    run.record(Long.MAX_VALUE);
+    run.takeLatencies();
+    arrivals.forgetDelays();
+    work.run();
+    return new Delays(run.takeLatencies().getValueAtPercentile(99) / 1e6, arrivals.delayMillis(99));
   }
 
   /** Stops sending, waits for the last messages, and reports how many have not arrived. */

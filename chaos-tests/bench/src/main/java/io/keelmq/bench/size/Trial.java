@@ -13,11 +13,14 @@ import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.DiskUse;
 import io.keelmq.local.Distribution;
 import io.keelmq.local.LocalCluster;
+import io.keelmq.local.Node;
 import io.keelmq.local.ProcessStatus;
+import io.keelmq.local.ReplicaConnection;
 import io.keelmq.local.Waiting;
 import io.keelmq.v1.Run;
 import io.keelmq.v1.TopicType;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -40,7 +43,23 @@ record Trial(
   static final int MEMORY_MIB = 2_048;
   static final int QUEUES = 8;
 
+  private static final String SEGMENT_SUFFIX = ".seg";
   private static final double QUIET_CORES_PER_BROKER = 0.1;
+
+  /** Starts the cluster, and measures a row. Returns false if the row has ended early. */
+  boolean run(String row, Consumer<Trial> steps) {
+    card.beginRow(row);
+    try {
+      bed.start(1, patience);
+      steps.accept(this);
+      return true;
+    } catch (RuntimeException e) {
+      // A cluster that breaks at its size is a result, and the other rows still run.
+      card.fail("remaining_figures", e instanceof ClusterFailure ? e.getMessage() : e.toString());
+      System.err.println("the logs of the row are in " + bed.keepLogs(Optional.empty()));
+      return false;
+    }
+  }
 
   LocalCluster cluster() {
     return bed.cluster();
@@ -98,6 +117,30 @@ record Trial(
         .mapToDouble(broker -> DiskUse.of(cluster().dataDir(broker)).folderBytes() / 1_048_576.0)
         .max()
         .orElseThrow();
+  }
+
+  /** Whether any broker has a segment up to this index, in its log or linked into a snapshot. */
+  boolean isOnDisk(long index) {
+    return cluster().brokers().stream()
+        .flatMap(broker -> DiskUse.files(cluster().dataDir(broker)).keySet().stream())
+        .map(file -> file.getFileName().toString())
+        .filter(name -> name.endsWith(SEGMENT_SUFFIX))
+        .anyMatch(name -> Long.parseLong(name.replace(SEGMENT_SUFFIX, "")) <= index);
+  }
+
+  long appliedIndex() {
+    try (var leader = new ReplicaConnection(cluster().leader())) {
+      return leader.status().getAppliedIndex();
+    }
+  }
+
+  /** Wipes a follower, and returns when it votes again. */
+  double rebuildSeconds() {
+    Node follower = cluster().followers().get(0);
+    long began = System.nanoTime();
+    cluster().wipe(follower, Duration.ZERO);
+    cluster().awaitVoter(follower, patience);
+    return (System.nanoTime() - began) / 1e9;
   }
 
   /** Gives the compactions after a fill one window to end. */
