@@ -111,7 +111,18 @@ interface Replica {
     appliedIndex: number;
     clientAddress: string;
     softwareVersion: string;
+    archive?: Archive;
   };
+}
+interface Archive {
+  url: string;
+  objects: number;
+  storedBytes: number;
+  bodyBytes: number;
+  lagBytes: number;
+  lagMillis: number;
+  lastError: string;
+  damaged: { name: string }[];
 }
 interface TopicSettings {
   topic: string;

@@ -54,6 +54,20 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations: { summary: "An fsync of {{ $labels.instance }} takes more than 50 ms." }
+      - alert: KeelMQArchiveDamaged
+        expr: max by (instance) (keelmq_archive_damaged_objects) > 0
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} has found damaged or missing objects in the archive. Run keelmq archive verify." }
+      - alert: KeelMQArchiveUnavailable
+        expr: max by (instance) (keelmq_archive_unavailable) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} cannot use the archive. Run keelmq doctor." }
+      - alert: KeelMQArchiveLags
+        expr: keelmq_archive_lag_seconds > 3600 and keelmq_leader == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "The archive of a group that {{ $labels.instance }} leads is {{ $value | humanizeDuration }} behind." }
       - alert: KeelMQClockOff
         expr: abs(keelmq_clock_seconds - timestamp(keelmq_clock_seconds)) > 2
         for: 5m

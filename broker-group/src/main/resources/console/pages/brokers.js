@@ -1,7 +1,7 @@
 // Replicas, name servers and elections.
 import { html } from "../lib/lit-html.js";
 import { ask, call, session } from "../api.js";
-import { age, count, size, time, words } from "../format.js";
+import { age, amount, count, size, time, words } from "../format.js";
 import { action, dialog } from "../forms.js";
 import { alert, badge, card, findings, heading, pair, silentBrokers } from "../parts.js";
 import { table } from "../table.js";
@@ -45,6 +45,7 @@ export function brokers() {
         ),
       ),
       card("Replicas", replicaTable(health.replicas)),
+      archiveCard(health.replicas),
       card(
         "Processes",
         alert(processes.error),
@@ -117,6 +118,35 @@ function replicaTable(replicas) {
         session.mayTransfer && row.status?.role === "FOLLOWER" ? action("Transfer here", () => transfer(row)) : "",
     },
   ]);
+}
+
+/** @param {Archive} archive */
+function archiveState({ url, lastError, damaged }) {
+  if (damaged.length) return badge("bad", `${amount(damaged.length, "object")} damaged or missing`);
+  if (!url) return badge("warn", "no archive.url");
+  return lastError ? badge("warn", "unavailable") : badge("good", "no fault");
+}
+
+/** @param {Replica[]} replicas */
+function archiveCard(replicas) {
+  const rows = replicas.flatMap(({ group, node, status }) =>
+    status?.archive ? [{ group, node, ...status.archive }] : [],
+  );
+  if (!rows.length) return "";
+  return card(
+    "Archive",
+    table("archive", rows, "", [
+      { head: "Group", value: (row) => row.group },
+      { head: "Node", value: (row) => row.node },
+      { head: "State", value: (row) => row.lastError, show: archiveState },
+      { head: "Objects", value: (row) => row.objects, show: (row) => count(row.objects) },
+      { head: "Size", value: (row) => row.storedBytes, show: (row) => size(row.storedBytes) },
+      { head: "Size of messages", value: (row) => row.bodyBytes, show: (row) => size(row.bodyBytes) },
+      { head: "Due", value: (row) => row.lagBytes, show: (row) => size(row.lagBytes) },
+      { head: "Lag", value: (row) => row.lagMillis, show: (row) => age(row.lagMillis) },
+      { head: "Store", value: (row) => row.url },
+    ]),
+  );
 }
 
 /** @param {Replica} replica */

@@ -69,6 +69,8 @@ import io.keelmq.v1.TopicType;
 import io.keelmq.v1.TransferLeadershipRequest;
 import io.keelmq.v1.TransferLeadershipResponse;
 import io.keelmq.v1.UnsubscribeRequest;
+import io.keelmq.v1.VerifyArchiveRequest;
+import io.keelmq.v1.VerifyArchiveResponse;
 import io.keelmq.v1.WithdrawMessageRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -893,6 +895,18 @@ public final class Admin {
         clientAddress,
         SecurityGrpc.getDescribeServerMethod(),
         DescribeServerRequest.newBuilder().setWithMetrics(withMetrics).build());
+  }
+
+  /**
+   * Verifies or lists the next objects of a broker group's archive, at the replica with this
+   * address. A verification reads whole objects, so give it time with {@link #withTimeout}.
+   *
+   * @param group empty: the first one
+   */
+  public VerifyArchiveResponse verifyArchive(
+      String group, String clientAddress, VerifyArchiveRequest request) {
+    return core.calls()
+        .awaitAt(group, clientAddress, AdminGrpc.getVerifyArchiveMethod(), request, timeout);
   }
 
   /** The clients that are connected to the broker or name server at this address. */

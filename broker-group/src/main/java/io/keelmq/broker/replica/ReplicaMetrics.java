@@ -7,6 +7,7 @@ import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.raftlog.LogStats;
 import io.keelmq.server.Metrics;
+import io.keelmq.v1.ArchiveStatus;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -32,6 +33,7 @@ record ReplicaMetrics(
     snapshots(folder);
     scrub(folder.log().stats());
     retention();
+    archive();
     state(supported);
     rowSums(folder.rowProof());
   }
@@ -299,6 +301,39 @@ record ReplicaMetrics(
         "keelmq_log_dead_bytes",
         "unused bytes of the log, in segments that cannot be deleted yet",
         member -> member.snapshots().retention.counters().deadBytes);
+  }
+
+  private void archive() {
+    archiveGauge(
+        "keelmq_archive_objects", "archived objects that have messages", ArchiveStatus::getObjects);
+    archiveGauge(
+        "keelmq_archive_bytes",
+        "bytes of the group's objects in the store, with those that wait for their deletion",
+        archive -> (double) (archive.getStoredBytes() + archive.getRetiredBytes()));
+    archiveGauge(
+        "keelmq_archive_body_bytes",
+        "bytes that the archived messages had in the log",
+        ArchiveStatus::getBodyBytes);
+    archiveGauge(
+        "keelmq_archive_lag_bytes",
+        "bytes of messages that are due for the archive, and not in it yet",
+        ArchiveStatus::getLagBytes);
+    archiveGauge(
+        "keelmq_archive_lag_seconds",
+        "how long the oldest message has been due for the archive",
+        archive -> archive.getLagMillis() / MILLIS_PER_SECOND);
+    archiveGauge(
+        "keelmq_archive_unavailable",
+        "1 while this replica cannot use the archive's store",
+        archive -> archive.getLastError().isEmpty() ? 0 : 1);
+    archiveGauge(
+        "keelmq_archive_damaged_objects",
+        "archived objects that this replica has found damaged or missing",
+        ArchiveStatus::getDamagedCount);
+  }
+
+  private void archiveGauge(String name, String help, ToDoubleFunction<ArchiveStatus> value) {
+    gauge(name, help, member -> replica.archiveStatus().map(value::applyAsDouble).orElse(0.0));
   }
 
   private void state(LevelRange supported) {

@@ -13,6 +13,7 @@ import io.keelmq.client.cli.base.Output;
 import io.keelmq.client.cli.base.Session;
 import io.keelmq.client.cli.base.SharedOptions;
 import io.keelmq.client.cli.bench.BenchCommand;
+import io.keelmq.client.cli.cluster.ArchiveCommand;
 import io.keelmq.client.cli.cluster.BackupCommand;
 import io.keelmq.client.cli.cluster.BrokerCommand;
 import io.keelmq.client.cli.cluster.ClusterCommand;
@@ -78,6 +79,7 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
           DoctorCommand.class,
           LimitCommand.class,
           BackupCommand.class,
+          ArchiveCommand.class,
           ImportCommand.class,
           DefinitionsCommand.class,
           BenchCommand.class,

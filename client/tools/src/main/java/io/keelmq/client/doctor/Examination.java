@@ -60,6 +60,7 @@ public record Examination(Observation observation, List<Finding> findings, int p
     findings.addAll(NameServerExamination.of(observation));
     findings.addAll(BrokerGroupExamination.of(observation));
     findings.addAll(StandbyExamination.missing(observation.status()));
+    findings.addAll(ArchiveExamination.of(observation.status()));
     findings.addAll(LevelExamination.of(observation));
     findings.addAll(LimitExamination.of(observation));
     findings.addAll(AddressExamination.of(observation));

@@ -99,7 +99,12 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     LIMIT_NEAR,
     LIMIT_REACHED,
     STANDBY_LAGS,
-    STANDBY_MISSING
+    STANDBY_MISSING,
+    ARCHIVE_DAMAGED,
+    ARCHIVE_UNAVAILABLE,
+    ARCHIVE_URL_DIFFERS,
+    ARCHIVE_LAGS,
+    ARCHIVE_INHERITED
   }
 
   static Finding critical(Kind kind, String subject, String found, String action) {

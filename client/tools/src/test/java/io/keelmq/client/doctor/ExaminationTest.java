@@ -11,8 +11,10 @@ import io.keelmq.client.doctor.Finding.Kind;
 import io.keelmq.client.doctor.Finding.Severity;
 import io.keelmq.client.doctor.Observation.AddressSeen;
 import io.keelmq.client.doctor.Observation.Place;
+import io.keelmq.v1.ArchiveStatus;
 import io.keelmq.v1.ClientRefusal;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.DamagedObject;
 import io.keelmq.v1.DeadLetterReason;
 import io.keelmq.v1.DuplicateNode;
 import io.keelmq.v1.MemberStage;
@@ -330,6 +332,60 @@ class ExaminationTest {
 
     assertEquals(List.of("g1"), found.stream().map(Finding::subject).toList());
     FOUND.add(found.get(0).kind());
+  }
+
+  @Test
+  void archiveThatLags() {
+    long mostMillis = ArchiveExamination.MAX_LAG.toMillis();
+    archiveAt("n1").setLagBytes(1 << 30).setLagMillis(mostMillis);
+    assertEquals(List.of(), Examination.of(cluster.observation(), 1).findings());
+
+    archiveAt("n1").setLagMillis(2 * mostMillis);
+    Finding found = only(cluster, Severity.WARNING, Kind.ARCHIVE_LAGS, "g0");
+
+    assertTrue(found.found().contains("1 GiB"), found::found);
+  }
+
+  @Test
+  void archivedObjectThatTwoReplicasCannotRead() {
+    var object = DamagedObject.newBuilder().setName("o").setProblem("o is missing");
+    archiveAt("n2").addDamaged(object);
+    archiveAt("n3").addDamaged(object);
+
+    Finding found = only(cluster, Severity.CRITICAL, Kind.ARCHIVE_DAMAGED, "g0");
+
+    assertTrue(found.found().matches("cannot read 1 of .*: o is missing"), found::found);
+  }
+
+  @Test
+  void storeThatRefusesOneBroker() {
+    archiveAt("n3").setLastError("it answers 403");
+
+    Finding found = only(cluster, Severity.WARNING, Kind.ARCHIVE_UNAVAILABLE, "n3");
+
+    assertTrue(found.found().endsWith("it answers 403"), found::found);
+  }
+
+  @Test
+  void brokerWithoutTheUrlOfTheArchive() {
+    archiveAt("n2").clearUrl().setLastError("this broker has no archive.url");
+
+    Finding found = only(cluster, Severity.WARNING, Kind.ARCHIVE_URL_DIFFERS, "g0");
+
+    assertTrue(found.found().endsWith("none at n2; s3://old/a at n1, n3"), found::found);
+  }
+
+  @Test
+  void archivedObjectsOfAnotherCluster() {
+    archiveAt("n1").setInheritedObjects(3);
+
+    only(cluster, Severity.NOTE, Kind.ARCHIVE_INHERITED, "g0");
+  }
+
+  /** Gives all replicas an archive. */
+  private ArchiveStatus.Builder archiveAt(String node) {
+    cluster.statuses.values().forEach(status -> status.getArchiveBuilder().setUrl("s3://old/a"));
+    return cluster.statuses.get(node).getArchiveBuilder();
   }
 
   @Test

@@ -1,8 +1,10 @@
 package io.keelmq.client.cli.cluster;
 
 import io.keelmq.client.ClusterStatus;
+import io.keelmq.client.ClusterStatus.GroupState;
 import io.keelmq.client.ClusterStatus.ReplicaState;
 import io.keelmq.client.GroupLevels;
+import io.keelmq.client.doctor.ArchiveExamination;
 import io.keelmq.client.doctor.LinkExamination;
 import io.keelmq.common.Json;
 import io.keelmq.v1.GroupReplica;
@@ -28,7 +30,7 @@ final class StatusJson {
             "groups",
             status.groups(),
             group ->
-                new Json()
+                withArchive(group)
                     .put("cluster_id", group.route().getClusterId())
                     .put("broker_group", group.route().getBrokerGroup())
                     .put("term", group.route().getTerm())
@@ -70,6 +72,23 @@ final class StatusJson {
         .put("stays_learner", member.getStaysLearner())
         .put("raft_address", member.getRaftAddress())
         .put("client_address", member.getClientAddress());
+  }
+
+  private static Json withArchive(GroupState group) {
+    return ArchiveExamination.archiveOf(group)
+        .map(
+            archive ->
+                new Json()
+                    .put("url", archive.getUrl())
+                    .put("objects", archive.getObjects())
+                    .put("bytes", archive.getStoredBytes())
+                    .put("body_bytes", archive.getBodyBytes())
+                    .put("retired_bytes", archive.getRetiredBytes())
+                    .put("lag_bytes", archive.getLagBytes())
+                    .put("lag_seconds", archive.getLagMillis() / 1e3)
+                    .putObjects("findings", ArchiveExamination.of(group), DoctorCommand::json))
+        .map(archive -> new Json().put("archive", archive))
+        .orElseGet(Json::new);
   }
 
   private static Json replica(ReplicaState replica) {

@@ -7,16 +7,21 @@ import io.keelmq.client.ClusterStatus.ReplicaState;
 import io.keelmq.client.GroupLevels;
 import io.keelmq.client.cli.base.Output;
 import io.keelmq.client.cli.base.Table;
+import io.keelmq.client.doctor.ArchiveExamination;
 import io.keelmq.client.doctor.LinkExamination;
 import io.keelmq.client.doctor.StandbyExamination;
 import io.keelmq.client.doctor.Voters;
+import io.keelmq.common.Durations;
 import io.keelmq.common.Paragraph;
+import io.keelmq.common.Sizes;
 import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.ReplicaStatus;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -58,6 +63,7 @@ final class StatusTables {
     } else {
       status.groups().forEach(this::print);
     }
+    printArchives(status.groups());
   }
 
   private void print(GroupState group) {
@@ -145,6 +151,31 @@ final class StatusTables {
                 ready(replicas) + "/" + replicas.size(),
                 orDash(replicas.get(0).route().getSoftwareVersion())));
     return table;
+  }
+
+  private void printArchives(List<GroupState> groups) {
+    if (groups.stream().map(ArchiveExamination::archiveOf).allMatch(Optional::isEmpty)) {
+      return;
+    }
+    var table = new Table("ARCHIVE_OF", "OBJECTS", "SIZE", "MESSAGES_SIZE", "DUE", "LAG");
+    for (GroupState group : groups) {
+      ArchiveExamination.archiveOf(group)
+          .ifPresent(
+              archive ->
+                  table.row(
+                      group.route().getBrokerGroup(),
+                      archive.getObjects(),
+                      Sizes.text(archive.getStoredBytes()),
+                      Sizes.text(archive.getBodyBytes()),
+                      Sizes.text(archive.getLagBytes()),
+                      Durations.text(Duration.ofMillis(archive.getLagMillis()))));
+    }
+    out.line("");
+    table.print(out);
+    groups.stream()
+        .flatMap(group -> ArchiveExamination.of(group).stream())
+        .distinct()
+        .forEach(finding -> printText(finding.subject() + " " + finding.found()));
   }
 
   private void printProblems(List<GroupState> groups) {

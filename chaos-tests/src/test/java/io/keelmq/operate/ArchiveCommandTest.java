@@ -1,0 +1,66 @@
+package io.keelmq.operate;
+
+import static io.keelmq.operate.Operator.assertHas;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.gson.JsonParser;
+import io.keelmq.client.KeelClient;
+import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.cli.CommandRun;
+import io.keelmq.embedded.TestCluster;
+import io.keelmq.embedded.TestClusters;
+import io.keelmq.local.OpsProbe;
+import io.keelmq.testing.Progress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What an operator sees of an archive in a folder. */
+@Tag("chaos")
+@Tag("cluster")
+class ArchiveCommandTest {
+  @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();
+
+  /** It outlives the brokers. */
+  @TempDir static Path store;
+
+  private TestCluster cluster;
+
+  @Test
+  void showsAnObjectAndItsLoss() throws Exception {
+    var settings = Map.of("archive.url", "file://" + store, "archive.after", "1s");
+    cluster = CLUSTERS.create(settings, TestClusters.PATIENT).start();
+    cluster.expectErrors(".*archive object .* is missing.*");
+    try (var client = KeelClient.connect(cluster.endpoints());
+        var producer = client.producer().deliveryTimeout(Operator.DEADLINE).open()) {
+      client.admin().withTimeout(Operator.DEADLINE).createTopic("orders", 1);
+      producer.sendSync(OutgoingMessage.builder("orders").body("two anchors").build());
+    }
+
+    List<String> objects =
+        Progress.until(() -> keelmq("archive list -o json").output(), found -> !found.isEmpty());
+    String name =
+        JsonParser.parseString(objects.get(0)).getAsJsonObject().get("name").getAsString();
+    assertHas(keelmq("archive verify").succeeded().toString(), "verified 1 objects", "are sound");
+    assertHas(keelmq("cluster status").succeeded().toString(), "ARCHIVE_OF");
+    assertHas(keelmq("cluster status -o json").succeeded().toString(), "\"objects\":1,");
+    assertEquals(
+        (double) Files.size(store.resolve(name)),
+        OpsProbe.metric(cluster.leader(), "keelmq_archive_bytes"));
+    assertEquals(2, keelmq("archive verify --group g9").exitCode());
+
+    Files.delete(store.resolve(name));
+    CommandRun failed = keelmq("archive verify -o json");
+    assertEquals(1, failed.exitCode(), failed::toString);
+    assertHas(failed.output().toString(), "\"sound\":false", name + " is missing");
+  }
+
+  private CommandRun keelmq(String line) {
+    return CommandRun.at(cluster.endpoints(), (line + " --timeout 2m").split(" ", -1));
+  }
+}
