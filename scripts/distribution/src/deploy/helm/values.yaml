@@ -127,6 +127,22 @@ monitoring:
   # With users: the name of a Secret with the keys username and password, of a user that has Get on Cluster:*.
   secret: ""
 
+archive:
+  # s3://BUCKET/PREFIX, where old messages go: see docs/archive.md. Empty switches the archive off.
+  # For file:///FOLDER, give the brokers a volume that they share, with broker.volumes and broker.volumeMounts.
+  url: ""
+  # The age at which messages move there. With an empty one, the archive is read but does not grow.
+  after: 1d
+  # How long an object stays when no message needs it. A backup that is older can lack messages, so this covers backup.keep.
+  grace: 8d
+  # The URL of the S3 service, the bucket's region, and whether requests name the bucket in their path or host.
+  endpoint: ""
+  region: us-east-1
+  style: path
+  # A Secret whose key `credentials` has the file of archive.s3.credentials. A change needs no restart.
+  # If it is empty, the credentials must be in broker.env.
+  secret: keelmq-archive
+
 backup:
   # The name of a volume claim that you have created for the backups of this release. Empty switches them off.
   claim: ""

@@ -28,6 +28,9 @@ volumes:
               {{- end }}
         {{- end }}
   {{- end }}
+  {{- with .archiveSecret }}
+  - { name: archive, secret: { secretName: {{ quote . }}, defaultMode: 288, items: [{ key: credentials, path: credentials }] } }
+  {{- end }}
   {{- include "keelmq.more" .own.volumes | trim | nindent 2 }}
 {{- if $values.tls.enabled }}
 initContainers:

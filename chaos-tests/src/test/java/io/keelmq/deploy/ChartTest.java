@@ -146,6 +146,25 @@ class ChartTest {
   }
 
   @Test
+  void onlyBrokersGetTheArchiveAndItsCredentials() throws Exception {
+    Manifests chart =
+        Manifests.render(
+            folder, "q", "--set=archive.url=s3://old/a,archive.endpoint=http://127.0.0.1:8333");
+
+    JsonElement brokers = chart.one("StatefulSet", "q");
+    assertHas(
+        texts(container(brokers), "args"),
+        "archive.url=s3://old/a",
+        "archive.after=1d",
+        "archive.s3.endpoint=http://127.0.0.1:8333",
+        "archive.s3.credentials=/run/keelmq/archive/credentials");
+    assertHas(names(brokers, "spec.template.spec.volumes"), "archive");
+    assertHas(names(container(brokers), "volumeMounts"), "archive");
+    assertEquals(
+        List.of("tmp"), names(chart.one("StatefulSet", "q-ns"), "spec.template.spec.volumes"));
+  }
+
+  @Test
   void theGroupsTakeTheBrokersInTurn() throws Exception {
     Manifests chart =
         Manifests.render(folder, "q", "--set=broker.replicas=4,broker.groups={g1,g2}");
@@ -170,6 +189,8 @@ class ChartTest {
     "keelmq, outside.enabled=true, needs outside.host",
     "keelmq, 'users.enabled=true,monitoring.enabled=true', set monitoring.secret",
     "keelmq, 'restore.claim=backups,broker.replicas=4', set broker.replicas",
+    "keelmq, archive.url=s3://old, needs archive.endpoint",
+    "keelmq, archive.url=old, /archive/url",
     "keelmq, backup.keep=0, /backup/keep",
     "1mq, zones.enabled=false, must begin with a letter"
   })
