@@ -80,7 +80,9 @@ final class PeerConnection {
   boolean check() {
     usedNanos = nanos.getAsLong();
     CompletableFuture<Open> now = current;
-    if (now.isDone() && !now.isCompletedExceptionally()) {
+    // Read once, because the first attempt may succeed during this call.
+    boolean isFirstAttempt = !now.isDone();
+    if (!isFirstAttempt && !now.isCompletedExceptionally()) {
       Open open = now.join();
       if (open.calls().socket.isActive()) {
         if (open.isProved() || policy.acceptsUnproved()) {
@@ -90,7 +92,7 @@ final class PeerConnection {
       }
     }
     connectLater(now);
-    return !now.isDone();
+    return isFirstAttempt;
   }
 
   /** Whether the last attempt has failed, or the connection was closed for its silence. */

@@ -76,6 +76,25 @@ class PeerConnectionTest {
   }
 
   @Test
+  void aFirstConnectionThatOpensDuringTheCheckIsUsable() throws IOException {
+    send(NEVER_MILLIS);
+    var usable = new CompletableFuture<Boolean>();
+    var sender = new Thread(() -> usable.complete(connection.check()));
+    try (Socket peer = port.accept()) {
+      int greeting = receive(peer);
+      PeerConnection lock = connection;
+      synchronized (lock) {
+        sender.start();
+        Progress.untilTrue(() -> sender.getState() == Thread.State.BLOCKED, sender::getState);
+        answer(peer, greeting, 0);
+        receive(peer);
+      }
+
+      assertTrue(usable.join());
+    }
+  }
+
+  @Test
   void answersFindTheirRequestsInAnyOrder() throws IOException {
     try (Socket peer = connect()) {
       var replies = List.of(send(NEVER_MILLIS), send(NEVER_MILLIS));
