@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.Stream;
 
 /**
  * Makes push consumers of Go and Java give up pulls that wait at a dead connection, which they
@@ -40,8 +41,11 @@ final class StuckPulls {
 
   /** The repairs of one connection. Guarded by itself. */
   private static final class Repairs {
-    /** The topics whose queues the client has not dropped yet, each with one of these queues. */
+    /** The topics that are known to be stuck, each with one of its queues. */
     final Map<Topic, Integer> stuck = new HashMap<>();
+
+    /** The topics whose queues the client has dropped during a repair. */
+    final Set<Topic> dropped = new HashSet<>();
 
     /** The groups with a repair, and whether it has come to the lists without the client. */
     final Map<String, Boolean> groups = new HashMap<>();
@@ -51,6 +55,23 @@ final class StuckPulls {
 
     void forget(String group) {
       stuck.keySet().removeIf(topic -> topic.group().equals(group));
+      dropped.removeIf(topic -> topic.group().equals(group));
+    }
+
+    /**
+     * When Go's client drops one queue, it forgets the offsets of all others, and never commits
+     * those that are stuck. So one stuck topic stands for all that it subscribes to.
+     */
+    boolean hasQueuesToDrop(Session session, String group) {
+      Stream<Topic> subscribed =
+          session.member(group).filter(member -> member.client().language().equals("GO")).stream()
+              .flatMap(member -> member.subscriptions().keySet().stream())
+              // Most members of a large group have no queue of the retry topic.
+              .filter(topic -> !Presence.isRetryTopic(topic))
+              .map(topic -> new Topic(group, topic));
+      return isStuck(group)
+          && Stream.concat(stuck.keySet().stream(), subscribed)
+              .anyMatch(topic -> topic.group().equals(group) && !dropped.contains(topic));
     }
 
     boolean isStuck(String group) {
@@ -170,7 +191,7 @@ final class StuckPulls {
     Repairs repairs = of(session.connection);
     boolean continues;
     synchronized (repairs) {
-      continues = notices < MAX_NOTICES && repairs.isStuck(group);
+      continues = notices < MAX_NOTICES && repairs.hasQueuesToDrop(session, group);
       if (continues) {
         repairs.groups.put(group, true);
       } else {
@@ -195,7 +216,7 @@ final class StuckPulls {
     }
     Repairs repairs = of(request.connection());
     synchronized (repairs) {
-      return repairs.groups.getOrDefault(group, false) && repairs.isStuck(group)
+      return repairs.groups.getOrDefault(group, false)
           ? Optional.of(isJava ? List.of(NO_MEMBER) : List.of())
           : Optional.empty();
     }
@@ -220,9 +241,11 @@ final class StuckPulls {
                       .subscriptions()
                       .forEach(
                           (topic, its) -> byVersion.put(its.version(), new Topic(group, topic))));
-      if (!byVersion.isEmpty()) {
-        repairs.stuck.remove(byVersion.lastEntry().getValue());
-      }
+      Optional.ofNullable(byVersion.lastEntry())
+          .map(Map.Entry::getValue)
+          .filter(topic -> repairs.groups.containsKey(topic.group()))
+          .filter(topic -> repairs.dropped.size() < MAX_TOPICS)
+          .ifPresent(repairs.dropped::add);
     }
   }
 }

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A consumer has pulled at broker one, and comes to broker two. */
 class StuckPullsTest {
@@ -70,6 +71,20 @@ class StuckPullsTest {
     after.commit("t", 0);
     after.commit("%RETRY%" + FakeBrokers.GROUP, 0);
     after.beat();
+
+    assertEquals(List.of(), after.members());
+  }
+
+  /** Its own rebalance came before its commits, and the first list on the connection was empty. */
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "u"})
+  void aClientThatHasDroppedOneTopicCommitsNoOtherAndHasToDropThoseToo(String dropped) {
+    killTheFirstBroker();
+    after.filters.put("u", "*");
+
+    after.commit(dropped, 0);
+    after.beat();
+    cluster.timers.remove().run();
 
     assertEquals(List.of(), after.members());
   }
