@@ -1,5 +1,6 @@
 package io.keelmq.chaos.live;
 
+import io.keelmq.chaos.faults.Fault;
 import io.keelmq.chaos.faults.Faults;
 import io.keelmq.chaos.network.Haproxy;
 import io.keelmq.chaos.network.Keepalived;
@@ -16,6 +17,7 @@ import io.keelmq.common.Json;
 import io.keelmq.local.ClusterFailure;
 import io.keelmq.local.LocalCluster;
 import io.keelmq.local.Waiting;
+import io.keelmq.sdk.RemotingJava;
 import io.keelmq.sdk.SdkLoad;
 import io.keelmq.sdk.SdkLoad.Client;
 import io.keelmq.sdk.SdkVerdict;
@@ -30,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 
 /**
  * The clients of {@link LiveRounds}: a program of each kind, and a watch on the replicas. Their
@@ -45,6 +48,12 @@ final class Programs implements Clients<Part> {
 
   /** It includes the time in which HAProxy or keepalived finds a machine silent. */
   private static final Duration MAX_PAUSE = Duration.ofSeconds(8);
+
+  /** For Java's Remoting clients, when the process of a broker ends. */
+  private static final Duration MAX_PAUSE_AFTER_RESET = Duration.ofSeconds(5);
+
+  /** Go's Remoting consumers connect again with a commit after 5 s. Orderly ones then wait 3 s. */
+  private static final Duration MAX_PAUSE_OF_GO = Duration.ofSeconds(11);
 
   private static final Duration POLL = Duration.ofMillis(500);
 
@@ -166,13 +175,27 @@ final class Programs implements Clients<Part> {
     names().forEach(name -> traces.put(name, new ClientTrace(load.history(name))));
     var runTrace = new RunTrace(beganMillis, endedMillis, episodes, watch.elections(), traces);
     if (options.needsNetwork() && options.consumers() != SdkLoad.Consumers.RESTARTING) {
-      names().stream()
-          .flatMap(
-              client ->
-                  runTrace.pausesBeyond(MAX_PAUSE, invisibleDuration(client), client).stream())
-          .forEach(faults::problem);
+      for (String client : names()) {
+        Function<Fault, Duration> limits = fault -> maxPause(client, fault);
+        runTrace.pausesBeyond(limits, invisibleDuration(client), client).forEach(faults::problem);
+        // The broadcast consumers of Go and Python wait 30 s whatever a broker does.
+        if (RemotingJava.of(client).isPresent()) {
+          runTrace.readsBeyond(limits, client).forEach(faults::problem);
+        }
+      }
     }
     return new Part(title, faults.problems(), figures, Optional.of(runTrace));
+  }
+
+  private static Duration maxPause(String client, Fault fault) {
+    if (RemotingJava.of(client).isPresent() && (fault.isKill() || fault.isPlannedStop())) {
+      return MAX_PAUSE_AFTER_RESET;
+    }
+    return switch (client) {
+      case SdkLoad.REMOTING_GO -> MAX_PAUSE_OF_GO;
+      case SdkLoad.REMOTING_PYTHON -> REMOTING_SETTLED_WITHIN;
+      default -> MAX_PAUSE;
+    };
   }
 
   /** The programs of the SDKs receive their ordered messages with a simple consumer. */

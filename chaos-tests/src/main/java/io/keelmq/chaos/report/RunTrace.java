@@ -7,6 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /**
  * The faults of a run, and what the cluster and the clients did meanwhile. Immutable.
@@ -20,24 +22,42 @@ public record RunTrace(
     List<Election> elections,
     Map<String, ClientTrace> clients) {
 
-  /** A line for each fault in which a client's sends or deliveries paused for longer. */
-  public List<String> pausesBeyond(Duration limit, String client) {
-    return pausesBeyond(limit, Duration.ZERO, client);
-  }
-
   /**
+   * A line for each fault in which a client's sends or deliveries paused for longer.
+   *
    * @param invisible what the consumer of ordered messages asks for. One whose response or
    *     acknowledgement is lost has to wait that much longer
    */
-  public List<String> pausesBeyond(Duration limit, Duration invisible, String client) {
+  public List<String> pausesBeyond(
+      Function<Fault, Duration> limits, Duration invisible, String client) {
+    return beyond(
+        limits,
+        client,
+        "sends or deliveries",
+        episode -> figures(client, episode).longestMillis(invisible.toMillis()));
+  }
+
+  /** The same for the further consumers of a client. */
+  public List<String> readsBeyond(Function<Fault, Duration> limits, String client) {
+    return beyond(
+        limits,
+        client,
+        "further consumers",
+        episode -> slowestReads(client, episode).values().stream().reduce(0L, Math::max));
+  }
+
+  private List<String> beyond(
+      Function<Fault, Duration> limits, String client, String what, ToLongFunction<Episode> pause) {
     var found = new ArrayList<String>();
     for (Episode episode : episodes) {
-      long millis = figures(client, episode).longestMillis(invisible.toMillis());
+      Duration limit = limits.apply(episode.fault());
+      long millis = pause.applyAsLong(episode);
       if (millis > limit.toMillis()) {
         found.add(
-            "%s: sends or deliveries paused for %s s in %s at %s, expected at most %d s"
+            "%s: %s paused for %s s in %s at %s, expected at most %d s"
                 .formatted(
                     client,
+                    what,
                     FigureTable.seconds(millis),
                     episode.fault().label(),
                     episode.broker(),

@@ -70,14 +70,17 @@ class ChaosProgramTest {
     assertEquals(before, machine());
   }
 
-  /** The run fails if the address stays, its holder does not lead, or a send of the SDK fails. */
+  /**
+   * The run fails if the address stays, its holder does not lead, a send of the SDK fails, or a
+   * consumer misses the move.
+   */
   @Test
   void keepalivedMovesTheStableAddressAwayFromADeadLeader(@TempDir Path folder) throws Exception {
     Optional<String> obstacle = Sandbox.obstacle();
     Tools.require(obstacle.isEmpty(), "root with iproute2 and nftables: " + obstacle.orElse(""));
     Tools.require("keepalived");
     String arguments =
-        " --faults kill,silent-leader --rounds 1 --seconds 8 --clients java,remoting --slowdown 5 --request-seconds 15 --seed "
+        " --faults kill,silent-leader --rounds 1 --seconds 8 --clients java,remoting --all-consumers --no-restarts --slowdown 5 --request-seconds 15 --seed "
             + Seeds.one(1);
 
     JsonObject part = run(folder, arguments, new HashMap<>());

@@ -120,12 +120,13 @@ class ChaosReportTest {
 
     var course = new RunTrace(0, 9_000, kill, List.of(), Map.of("it", new ClientTrace(history)));
 
-    assertEquals(List.of(), course.pausesBeyond(Duration.ofSeconds(6), "it"));
+    assertEquals(List.of(), course.pausesBeyond(any -> Duration.ofSeconds(6), Duration.ZERO, "it"));
     assertEquals(
         List.of("it: sends or deliveries paused for 5.50 s in kill at n1, expected at most 5 s"),
-        course.pausesBeyond(Duration.ofSeconds(5), "it"));
+        course.pausesBeyond(any -> Duration.ofSeconds(5), Duration.ZERO, "it"));
     // The message is not an ordered one, so no invisible duration excuses it.
-    assertEquals(1, course.pausesBeyond(Duration.ofSeconds(5), Duration.ofDays(1), "it").size());
+    assertEquals(
+        1, course.pausesBeyond(any -> Duration.ofSeconds(5), Duration.ofDays(1), "it").size());
   }
 
   @Test
@@ -138,6 +139,10 @@ class ChaosReportTest {
     assertEquals(
         Map.of("pop", 4_000L, "broadcast", 100L),
         new ClientTrace(history).slowestReads(1_000, 3_000));
+    List<Episode> kill = List.of(episode(Fault.KILL, 300, 9_000));
+    var course = new RunTrace(0, 9_000, kill, List.of(), Map.of("it", new ClientTrace(history)));
+    assertEquals(List.of(), course.readsBeyond(any -> Duration.ofSeconds(4), "it"));
+    assertEquals(1, course.readsBeyond(any -> Duration.ofSeconds(3), "it").size());
   }
 
   @Test
