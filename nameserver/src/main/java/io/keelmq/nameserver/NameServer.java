@@ -199,7 +199,7 @@ final class NameServer implements AutoCloseable {
 
     ServerCredentials credentials =
         remotingPort.map(port -> port.share(security.credentials())).orElse(security.credentials());
-    Server built =
+    NettyServerBuilder builder =
         options
             .outer()
             .addTo(NettyServerBuilder.forAddress(address, gate.guard(credentials)))
@@ -224,10 +224,10 @@ final class NameServer implements AutoCloseable {
             // A peer that lost power does not close its connection; without pings it would stay
             // open for ever.
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-            .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-            .build();
+            .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
     try {
-      server = built.start();
+      SharedPort.allow(builder, address, options.outer());
+      server = builder.build().start();
     } catch (IOException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new IOException(

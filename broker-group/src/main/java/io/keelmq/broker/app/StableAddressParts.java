@@ -1,6 +1,8 @@
 package io.keelmq.broker.app;
 
 import io.keelmq.broker.operate.peers.BlockingPoll;
+import io.keelmq.broker.operate.peers.DeadConnections;
+import io.keelmq.broker.operate.peers.HeldConnections;
 import io.keelmq.broker.operate.peers.LeadershipClaim;
 import io.keelmq.broker.serve.api.GrpcServers;
 import io.keelmq.broker.serve.api.StableListener;
@@ -28,6 +30,8 @@ final class StableAddressParts {
   private final StableListener listener;
   private final ScheduledExecutorService timer;
   private final Optional<BlockingPoll> claim;
+  private final HeldConnections held = new HeldConnections(HeldConnections.TABLES);
+  private final DeadConnections dead;
   private volatile boolean isReleased;
 
   StableAddressParts(
@@ -40,6 +44,13 @@ final class StableAddressParts {
     this.scheduler = servers.port().scheduler();
     this.listener = servers.listenInTurn(address, options.remoting().stablePorts(address.port()));
     this.timer = scheduler.timer("stable-address");
+    servers.addService(held.bindService());
+    this.dead =
+        new DeadConnections(
+            address.host(),
+            new DeadConnections.Address(listener::arrival, () -> listener.held().isEmpty()),
+            () -> routes.table().clientAddresses().stream().sorted().toList(),
+            servers.groups().peers());
     var leadership =
         new LeadershipClaim(options.node(), listener::arrival, routes, servers.groups().peers());
     this.claim =
@@ -95,6 +106,8 @@ final class StableAddressParts {
   private void poll() {
     try {
       listener.poll(serves(), groups.first().leads());
+      dead.poll();
+      held.poll(listener.held());
     } catch (RuntimeException e) {
       // A thread's root: the next poll may succeed.
       LOG.warn("the stable address was not checked", e);

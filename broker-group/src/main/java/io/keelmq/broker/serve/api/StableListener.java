@@ -109,6 +109,11 @@ public final class StableListener {
     return held.isPresent() ? arrivals : 0;
   }
 
+  /** The IP address, if the last poll has found it on this machine. */
+  public synchronized Optional<InetAddress> held() {
+    return held;
+  }
+
   /** Whether this broker gets the new connections of its machine. */
   public synchronized boolean isPreferred() {
     return preferred.isPresent();

@@ -53,6 +53,7 @@ import io.keelmq.v1.RatesGrpc;
 import io.keelmq.v1.RemotingClientsGrpc;
 import io.keelmq.v1.SdkProducersGrpc;
 import io.keelmq.v1.SecurityGrpc;
+import io.keelmq.v1.StableAddressGrpc;
 import io.keelmq.v1.StorageGrpc;
 import io.keelmq.v1.StreamsGrpc;
 import java.util.HashMap;
@@ -117,6 +118,7 @@ public final class AccessRules {
             OffsetsGrpc.SERVICE_NAME,
             PullsGrpc.SERVICE_NAME,
             RatesGrpc.SERVICE_NAME,
+            StableAddressGrpc.SERVICE_NAME,
             RemotingClientsGrpc.SERVICE_NAME,
             SdkProducersGrpc.SERVICE_NAME,
             CatalogueGrpc.SERVICE_NAME)
