@@ -311,7 +311,7 @@ async function useGroups() {
   await picture("reset");
   await approve("Reset");
   await closed();
-  await page.getByRole("link", { name: "offset 0" }).waitFor({ state: "detached" });
+  await page.getByRole("link", { name: "offset 0", exact: true }).waitFor({ state: "detached" });
 }
 
 async function full() {
@@ -704,6 +704,9 @@ async function hints() {
   await callAs(await page.evaluate(() => localStorage.getItem("session") ?? ""), "logout", {});
   await sees("Your session has ended");
   await logIn("reader", "battery-staple");
+  // The menu has fewer entries for this user, so its links move.
+  await page.getByRole("button", { name: "Log out reader" }).waitFor();
+  await page.getByRole("link", { name: "Audit log", exact: true }).waitFor({ state: "hidden" });
   await follow("Definitions");
   await type("Or paste its lines", '{"topic":"more"}');
   await press("Preview");
