@@ -13,8 +13,9 @@ public final class ObjectCheck {
    * index. Blocks. It holds the index and a few MiB in memory.
    *
    * @param bodies gets each body, in the order in which they were written
+   * @return the index that it has fetched
    */
-  public static void verify(
+  public static ObjectIndex verify(
       ObjectStore store, ArchiveObject object, BiConsumer<BodyAddress, ByteBuffer> bodies)
       throws ArchiveException {
     ObjectIndex index = ObjectIndex.fetch(store, object);
@@ -34,9 +35,11 @@ public final class ObjectCheck {
         bodies.accept(body.address(), body.in(plain, body.bytes()));
       }
     }
+    return index;
   }
 
-  public static void verify(ObjectStore store, ArchiveObject object) throws ArchiveException {
-    verify(store, object, (address, body) -> {});
+  public static ObjectIndex verify(ObjectStore store, ArchiveObject object)
+      throws ArchiveException {
+    return verify(store, object, (address, body) -> {});
   }
 }

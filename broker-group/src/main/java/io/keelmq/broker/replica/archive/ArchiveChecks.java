@@ -77,8 +77,8 @@ final class ArchiveChecks {
   Optional<String> problemOf(ArchivedObject object) throws IOException {
     return problemIn(
         () -> {
-          ObjectCheck.verify(group.store(), ObjectList.inStore(object));
-          requireCovered(object, object.getFromIndex());
+          ObjectIndex index = ObjectCheck.verify(group.store(), ObjectList.inStore(object));
+          requireCovered(object, index, object.getFromIndex());
         });
   }
 
@@ -97,7 +97,11 @@ final class ArchiveChecks {
    * @param fromIndex may be before the object, where no row must be left
    */
   private void requireCovered(ArchivedObject object, long fromIndex) throws IOException {
-    ObjectIndex index = ObjectIndex.fetch(group.store(), ObjectList.inStore(object));
+    requireCovered(object, ObjectIndex.fetch(group.store(), ObjectList.inStore(object)), fromIndex);
+  }
+
+  private void requireCovered(ArchivedObject object, ObjectIndex index, long fromIndex)
+      throws IOException {
     group
         .bodies()
         .visit(
