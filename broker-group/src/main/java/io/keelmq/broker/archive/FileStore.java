@@ -13,11 +13,8 @@ import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -78,23 +75,17 @@ public final class FileStore implements ObjectStore {
   }
 
   @Override
-  public List<Listed> list(String folder, String after) throws ArchiveException {
+  public List<String> list(String folder, String after) throws ArchiveException {
     requireRoot();
     if (Files.notExists(path(folder))) {
       return List.of();
     }
     try (Stream<Path> files = Files.list(path(folder))) {
-      List<String> names =
-          files
-              .filter(Files::isRegularFile)
-              .map(file -> folder + "/" + file.getFileName())
-              .filter(name -> ObjectNames.isValid(name) && name.compareTo(after) > 0)
-              .collect(Comparators.least(MAX_LISTED, Comparator.<String>naturalOrder()));
-      var listed = new ArrayList<Listed>();
-      for (String name : names) {
-        describe(name, listed);
-      }
-      return listed;
+      return files
+          .filter(Files::isRegularFile)
+          .map(file -> folder + "/" + file.getFileName())
+          .filter(name -> ObjectNames.isValid(name) && name.compareTo(after) > 0)
+          .collect(Comparators.least(MAX_LISTED, Comparator.<String>naturalOrder()));
     } catch (IOException | UncheckedIOException e) {
       throw failed("list", folder, e);
     }
@@ -109,15 +100,6 @@ public final class FileStore implements ObjectStore {
       }
     } catch (IOException e) {
       throw failed("delete", name, e);
-    }
-  }
-
-  private void describe(String name, List<Listed> listed) throws IOException {
-    try {
-      BasicFileAttributes file = Files.readAttributes(path(name), BasicFileAttributes.class);
-      listed.add(new Listed(name, file.size(), file.lastModifiedTime().toMillis()));
-    } catch (NoSuchFileException e) {
-      // It was deleted or renamed during the listing.
     }
   }
 

@@ -14,11 +14,6 @@ public interface ObjectStore extends AutoCloseable {
   int MAX_LISTED = 1_000;
 
   /**
-   * @param modifiedMillis by the clock of the store
-   */
-  record Listed(String name, long bytes, long modifiedMillis) {}
-
-  /**
    * Stores a file durably. The object appears whole or not at all. After a failure it may still
    * appear, also later.
    */
@@ -28,14 +23,14 @@ public interface ObjectStore extends AutoCloseable {
   byte[] get(String name, long position, int bytes) throws ArchiveException;
 
   /**
-   * The first {@link #MAX_LISTED} objects directly in a folder, in the order of their names. An
+   * The names of the first {@link #MAX_LISTED} objects directly in a folder, in their order. An
    * empty list is the end. It may include what an interrupted {@link #put} has left, under a name
    * that begins with the object's.
    *
    * @param folder such as {@code a/b}, without a slash at its end
    * @param after only greater names are listed; empty for all
    */
-  List<Listed> list(String folder, String after) throws ArchiveException;
+  List<String> list(String folder, String after) throws ArchiveException;
 
   /** Deletes an object, if it exists. */
   void delete(String name) throws ArchiveException;

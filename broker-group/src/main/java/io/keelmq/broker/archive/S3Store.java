@@ -129,7 +129,7 @@ final class S3Store implements ObjectStore {
   }
 
   @Override
-  public List<Listed> list(String folder, String after) throws ArchiveException {
+  public List<String> list(String folder, String after) throws ArchiveException {
     var request =
         ListObjectsV2Request.builder()
             .bucket(bucket.name())
@@ -140,13 +140,8 @@ final class S3Store implements ObjectStore {
             .build();
     try {
       return client.listObjectsV2Paginator(request).contents().stream()
-          .map(
-              object ->
-                  new Listed(
-                      object.key().substring(bucket.prefix().length()),
-                      object.size(),
-                      object.lastModified().toEpochMilli()))
-          .filter(object -> ObjectNames.isValid(object.name()))
+          .map(object -> object.key().substring(bucket.prefix().length()))
+          .filter(ObjectNames::isValid)
           .limit(MAX_LISTED)
           .toList();
     } catch (RuntimeException e) {

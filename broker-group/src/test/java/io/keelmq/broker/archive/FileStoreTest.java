@@ -77,7 +77,7 @@ class FileStoreTest {
   }
 
   private List<String> names(String folder, String after) throws IOException {
-    return store.list(folder, after).stream().map(ObjectStore.Listed::name).toList();
+    return store.list(folder, after);
   }
 
   static ArchiveException assertFails(Kind kind, Executable call) {

@@ -42,7 +42,7 @@ final class MemoryStore implements ObjectStore {
   }
 
   @Override
-  public List<Listed> list(String folder, String after) {
+  public List<String> list(String folder, String after) {
     throw new UnsupportedOperationException("readers do not list");
   }
 

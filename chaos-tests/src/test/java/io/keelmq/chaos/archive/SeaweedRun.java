@@ -251,7 +251,7 @@ final class SeaweedRun {
   }
 
   private List<String> names(String after) throws IOException {
-    return store.list("other", after).stream().map(ObjectStore.Listed::name).toList();
+    return store.list("other", after);
   }
 
   private static ObjectStore open(Map<String, String> settings) {

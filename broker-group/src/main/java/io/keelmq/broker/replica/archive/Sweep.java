@@ -1,7 +1,6 @@
 package io.keelmq.broker.replica.archive;
 
 import io.keelmq.broker.archive.ArchiveException;
-import io.keelmq.broker.archive.ObjectStore;
 import io.keelmq.broker.state.rows.ArchiveRows.Retired;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.v1.log.ChangeArchive;
@@ -49,17 +48,17 @@ final class Sweep {
     list.retired().stream().map(Retired::name).forEach(known::add);
     boolean isUndecided = false;
     String folder = group.folder().path();
-    for (List<ObjectStore.Listed> page = group.store().list(folder, "");
+    for (List<String> page = group.store().list(folder, "");
         !page.isEmpty();
-        page = group.store().list(folder, page.get(page.size() - 1).name())) {
-      for (ObjectStore.Listed found : page) {
-        long version = ObjectFolder.versionOf(found.name()).orElse(Long.MAX_VALUE);
+        page = group.store().list(folder, page.get(page.size() - 1))) {
+      for (String name : page) {
+        long version = ObjectFolder.versionOf(name).orElse(Long.MAX_VALUE);
         isUndecided |= version == list.version();
-        if (version < list.version() && !known.contains(found.name())) {
+        if (version < list.version() && !known.contains(name)) {
           group.requireLeadership();
-          group.store().delete(found.name());
+          group.store().delete(name);
           Failpoint.ARCHIVE_DELETED.hit();
-          LOG.info("deleted an object of the archive, object={}", found.name());
+          LOG.info("deleted an object of the archive, object={}", name);
         }
       }
     }

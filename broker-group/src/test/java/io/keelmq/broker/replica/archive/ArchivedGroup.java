@@ -326,7 +326,7 @@ final class ArchivedGroup implements AutoCloseable {
     }
 
     @Override
-    public List<Listed> list(String folder, String after) throws ArchiveException {
+    public List<String> list(String folder, String after) throws ArchiveException {
       call("list", () -> {});
       return new FileStore(bucket).list(folder, after);
     }
