@@ -126,9 +126,9 @@ public record BackupManifest(
     Path file = backup.resolve(NAME);
     Path next = backup.resolve(NAME + ".tmp");
     Files.writeString(next, text);
-    force(next);
+    Fsync.force(next);
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
-    force(backup);
+    Fsync.force(backup);
   }
 
   /**
@@ -273,13 +273,6 @@ public record BackupManifest(
           throw new IOException(folder + " is not empty: use a new folder");
         }
       }
-    }
-  }
-
-  /** Syncs a file, or the directory entries of a folder. */
-  public static void force(Path fileOrFolder) throws IOException {
-    try (var channel = FileChannel.open(fileOrFolder, StandardOpenOption.READ)) {
-      channel.force(true);
     }
   }
 

@@ -63,7 +63,7 @@ public record BackupSet(List<Part> parts) {
     for (Part part : parts) {
       body.append("group %s %s %s\n".formatted(part.brokerGroup(), part.clusterId(), part.index()));
     }
-    BackupManifest.force(set.resolve(GROUPS));
+    Fsync.force(set.resolve(GROUPS));
     BackupManifest.write(set, body.toString());
   }
 

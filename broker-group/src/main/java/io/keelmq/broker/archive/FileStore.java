@@ -2,18 +2,15 @@ package io.keelmq.broker.archive;
 
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
-import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.WRITE;
 
 import com.google.common.collect.Comparators;
+import io.keelmq.common.Fsync;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -43,13 +40,13 @@ public final class FileStore implements ObjectStore {
       Files.createDirectories(target.getParent());
       try {
         Files.copy(file, unfinished, REPLACE_EXISTING);
-        force(unfinished, WRITE);
+        Fsync.force(unfinished);
         Files.move(unfinished, target, ATOMIC_MOVE);
       } finally {
         Files.deleteIfExists(unfinished);
       }
       for (Path child = target; !child.equals(root); child = child.getParent()) {
-        force(child.getParent(), READ);
+        Fsync.force(child.getParent());
       }
     } catch (IOException e) {
       throw failed("write", name, e);
@@ -96,7 +93,7 @@ public final class FileStore implements ObjectStore {
     requireRoot();
     try {
       if (Files.deleteIfExists(path(name))) {
-        force(path(name).getParent(), READ);
+        Fsync.force(path(name).getParent());
       }
     } catch (IOException e) {
       throw failed("delete", name, e);
@@ -110,12 +107,6 @@ public final class FileStore implements ObjectStore {
   private void requireRoot() throws ArchiveException {
     if (!Files.isDirectory(root)) {
       throw ArchiveException.unavailable(root + " is not a folder: create or mount it");
-    }
-  }
-
-  private static void force(Path path, OpenOption mode) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, mode)) {
-      channel.force(true);
     }
   }
 

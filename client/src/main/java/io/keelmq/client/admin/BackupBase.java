@@ -3,6 +3,7 @@ package io.keelmq.client.admin;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.common.BackupManifest.Entry;
 import io.keelmq.common.DamagedBackupException;
+import io.keelmq.common.Fsync;
 import io.keelmq.v1.CopySnapshotRequest;
 import io.keelmq.v1.SnapshotFile;
 import io.keelmq.v1.SnapshotHeader;
@@ -99,7 +100,7 @@ public final class BackupBase {
     } catch (IOException | UnsupportedOperationException e) {
       // The backups are on two file systems, or on one without hard links.
       Files.copy(folder.resolve(name), target);
-      BackupManifest.force(target);
+      Fsync.force(target);
     }
     return file;
   }

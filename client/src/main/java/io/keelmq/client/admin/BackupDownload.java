@@ -8,6 +8,7 @@ import io.grpc.stub.ClientCalls;
 import io.keelmq.client.route.Failures;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.common.DamagedBackupException;
+import io.keelmq.common.Fsync;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.CopySnapshotRequest;
 import io.keelmq.v1.CopySnapshotResponse;
@@ -179,8 +180,8 @@ public final class BackupDownload {
       next();
     }
     endFile();
-    BackupManifest.force(folder.resolve("db"));
-    BackupManifest.force(folder.resolve("log"));
+    Fsync.force(folder.resolve("db"));
+    Fsync.force(folder.resolve("log"));
     BackupManifest manifest = manifest();
     manifest.write(folder);
     return manifest;

@@ -1,5 +1,6 @@
 package io.keelmq.access;
 
+import io.keelmq.common.Fsync;
 import io.keelmq.common.Json;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.Scheduler;
@@ -7,7 +8,6 @@ import io.keelmq.v1.ReadAuditResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -260,11 +260,8 @@ public final class AuditLog implements AutoCloseable {
   /** Forces the folder too, because the file may be new. A device or a pipe cannot be forced. */
   private static void force(Path path) throws IOException {
     if (Files.isRegularFile(path)) {
-      for (Path each : List.of(path, path.toAbsolutePath().getParent())) {
-        try (var channel = FileChannel.open(each)) {
-          channel.force(true);
-        }
-      }
+      Fsync.force(path);
+      Fsync.force(path.toAbsolutePath().getParent());
     }
   }
 

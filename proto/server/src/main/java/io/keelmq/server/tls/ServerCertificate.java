@@ -1,5 +1,6 @@
 package io.keelmq.server.tls;
 
+import io.keelmq.common.Fsync;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -101,8 +102,6 @@ public record ServerCertificate(String chainPem, String keyPem, String source) {
     if (!Files.getFileStore(folder).supportsFileAttributeView("posix")) {
       return;
     }
-    try (var channel = FileChannel.open(folder, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
+    Fsync.force(folder);
   }
 }
