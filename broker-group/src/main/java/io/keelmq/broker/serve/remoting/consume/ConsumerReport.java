@@ -43,7 +43,7 @@ record ConsumerReport(Kind kind, long startMillis, BitSet stored, BitSet missing
         pull,
         RequestCode.REPORT_OFFSETS,
         Map.of("group", pull.text("consumerGroup"), "topic", pull.text("topic")),
-        pull.frame().language().equals("GO") ? GO_TIMEOUT : TIMEOUT,
+        pull.frame().isFromGo() ? GO_TIMEOUT : TIMEOUT,
         body -> {
           RemotingJson table = body.object("messageQueueTable");
           return ids(pull, table, queue -> table.number(queue) >= 0);

@@ -3,7 +3,6 @@ package io.keelmq.broker.serve.remoting.members;
 import io.keelmq.broker.serve.remoting.members.Session.Announced;
 import io.keelmq.remoting.Connection;
 import io.keelmq.remoting.Request;
-import io.keelmq.rocketmq.NameScope;
 import io.keelmq.v1.FindClientsRequest;
 import io.keelmq.v1.FoundClients;
 import java.util.HashMap;
@@ -62,9 +61,9 @@ final class StuckPulls {
      * When Go's client drops one queue, it forgets the offsets of all others, and never commits
      * those that are stuck. So one stuck topic stands for all that it subscribes to.
      */
-    boolean hasQueuesToDrop(Session session, String group) {
+    boolean hasQueuesToDrop(Session session, String group, boolean isGo) {
       Stream<Topic> subscribed =
-          session.member(group).filter(member -> member.client().language().equals("GO")).stream()
+          session.member(group).filter(member -> isGo).stream()
               .flatMap(member -> member.subscriptions().keySet().stream())
               // Most members of a large group have no queue of the retry topic.
               .filter(topic -> !Presence.isRetryTopic(topic))
@@ -138,7 +137,7 @@ final class StuckPulls {
                         ? IdleTopics.ask(commit)
                             .thenAccept(topics -> keepIdle(session, group, topics))
                         : CompletableFuture.completedFuture(null))
-            .whenComplete((checked, failure) -> step(session, commit.scope(), group, 0));
+            .whenComplete((checked, failure) -> step(session, commit, group, 0));
   }
 
   /** Takes all topics of a Java consumer, because the reset has swallowed some of its commits. */
@@ -187,11 +186,13 @@ final class StuckPulls {
   }
 
   /** The notice that follows the last of these lists makes the client take its queues again. */
-  private void step(Session session, NameScope scope, String group, int notices) {
+  private void step(Session session, Request commit, String group, int notices) {
     Repairs repairs = of(session.connection);
     boolean continues;
     synchronized (repairs) {
-      continues = notices < MAX_NOTICES && repairs.hasQueuesToDrop(session, group);
+      continues =
+          notices < MAX_NOTICES
+              && repairs.hasQueuesToDrop(session, group, commit.frame().isFromGo());
       if (continues) {
         repairs.groups.put(group, true);
       } else {
@@ -200,10 +201,10 @@ final class StuckPulls {
       }
     }
     if (continues || notices > 0) {
-      ClientRequests.rebalance(session.connection, scope, group);
+      ClientRequests.rebalance(session.connection, commit.scope(), group);
     }
     if (continues) {
-      later.accept(() -> step(session, scope, group, notices + 1), NOTICE_EVERY_MILLIS);
+      later.accept(() -> step(session, commit, group, notices + 1), NOTICE_EVERY_MILLIS);
     }
   }
 
