@@ -12,7 +12,7 @@
   <artifactId>keelmq-distribution</artifactId>
   <packaging>pom</packaging>
   <name>KeelMQ distribution</name>
-  <description>Builds the archive that users install.</description>
+  <description>Builds the tarball that users install.</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -82,8 +82,8 @@
             </configuration>
           </execution>
           <!--
-            Writes the pages for the archive, whose programs are in bin/. A page can have a passage for a checkout
-            between the comments "checkout" and "end", and one for the archive inside a comment that begins with "archive".
+            Writes the pages for the tarball, whose programs are in bin/. A page can have a passage for a checkout
+            between the comments "checkout" and "end", and one for the tarball inside a comment that begins with "tarball".
           -->
           <execution>
             <id>manual</id>
@@ -103,7 +103,7 @@
                 <replaceregexp flags="gs" encoding="UTF-8" match="&lt;!-- checkout --&gt;\R.*?&lt;!-- end --&gt;\R" replace="">
                   <fileset refid="pages"/>
                 </replaceregexp>
-                <replaceregexp flags="gs" encoding="UTF-8" match="&lt;!-- archive\R(.*?)--&gt;\R" replace="\1">
+                <replaceregexp flags="gs" encoding="UTF-8" match="&lt;!-- tarball\R(.*?)--&gt;\R" replace="\1">
                   <fileset refid="pages"/>
                 </replaceregexp>
                 <replaceregexp flags="g" encoding="UTF-8" replace="bin/\1"

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The links and tables of the manual, in the checkout and in the archive. */
+/** The links and tables of the manual, in the checkout and in the tarball. */
 class ManualTest {
 
   private static final Pattern PAGE_NAME = Pattern.compile("\\bdocs/[\\w/-]+\\.md(#[\\w-]+)?");
@@ -80,7 +80,7 @@ class ManualTest {
 
     List<Page> pages = Page.allIn(folder);
     assertEquals(names(Page.allIn(CHECKOUT)), names(pages));
-    assertEquals(List.of(), brokenLinks(folder, pages), "link only to files of the archive");
+    assertEquals(List.of(), brokenLinks(folder, pages), "link only to files of the tarball");
     assertEquals(files(SCHEMAS), files(folder.resolve("proto")));
     assertTrue(Files.exists(folder.resolve("docs/examples/spring-boot/pom.xml")));
     assertFalse(Files.exists(folder.resolve("docs/examples/spring-boot/target")));

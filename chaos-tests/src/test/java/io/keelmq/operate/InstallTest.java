@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Uses the archive that the build makes, outside the checkout. */
+/** Uses the tarball that the build makes, outside the checkout. */
 @Tag("cluster")
 class InstallTest {
   @TempDir Path folder;

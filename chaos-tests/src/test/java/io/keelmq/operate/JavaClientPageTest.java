@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows docs/java-client.md in a folder that has only the archive: saves its files, types its
+ * Follows docs/java-client.md in a folder that has only the tarball: saves its files, types its
  * commands, and compares what the programs print. Only the ports differ from the page.
  */
 @Tag("chaos")

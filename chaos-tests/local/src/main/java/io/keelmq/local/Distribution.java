@@ -50,7 +50,7 @@ public record Distribution(Path home) {
   }
 
   /**
-   * A command as messages suggest it: {@code bin/cluster stop} in the archive, and {@code
+   * A command as messages suggest it: {@code bin/cluster stop} in the tarball, and {@code
    * scripts/cluster stop} in a checkout. The launcher names its folder.
    */
   public static String command(String line) {
