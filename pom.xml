@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.keelmq</groupId>
   <artifactId>keelmq</artifactId>
-  <version>1.0.0</version>
+  <version>1.1.0</version>
   <packaging>pom</packaging>
   <name>KeelMQ</name>
   <description>A message broker that cannot lose what it acknowledged.</description>

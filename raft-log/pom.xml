@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.keelmq</groupId>
     <artifactId>keelmq</artifactId>
-    <version>1.0.0</version>
+    <version>1.1.0</version>
   </parent>
   <artifactId>keelmq-raft-log</artifactId>
   <name>KeelMQ raft-log</name>

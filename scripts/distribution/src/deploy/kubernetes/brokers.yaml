@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: broker
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   podSelector: { matchLabels: { app: keelmq } }
   ingress:
@@ -24,7 +24,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: broker
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   maxUnavailable: 1
   selector: { matchLabels: { app: keelmq } }
@@ -38,7 +38,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: broker
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 ---
 apiVersion: v1
 kind: Service
@@ -48,7 +48,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: broker
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   clusterIP: None
   # Nodes have to find each other to become ready.
@@ -65,7 +65,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: broker
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   publishNotReadyAddresses: true
   selector: { statefulset.kubernetes.io/pod-name: keelmq-0 }
@@ -80,7 +80,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: broker
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   publishNotReadyAddresses: true
   selector: { statefulset.kubernetes.io/pod-name: keelmq-1 }
@@ -95,7 +95,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: broker
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   publishNotReadyAddresses: true
   selector: { statefulset.kubernetes.io/pod-name: keelmq-2 }
@@ -110,7 +110,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: broker
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   selector: { app: keelmq }
   ports: [{ name: remoting, port: 8081 }, { name: remoting-vip, port: 8079 }]
@@ -123,7 +123,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: broker
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   serviceName: keelmq
   replicas: 3
@@ -138,7 +138,7 @@ spec:
         app.kubernetes.io/name: keelmq
         app.kubernetes.io/instance: keelmq
         app.kubernetes.io/component: broker
-        app.kubernetes.io/version: "1.0.0"
+        app.kubernetes.io/version: "1.1.0"
     spec:
       # A broker serves its Remoting clients for up to 35 s, and transfers its groups, before it ends.
       terminationGracePeriodSeconds: 125

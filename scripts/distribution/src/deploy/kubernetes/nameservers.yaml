@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: name-server
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   maxUnavailable: 1
   selector: { matchLabels: { app: keelmq-ns } }
@@ -22,7 +22,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: name-server
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   selector: { app: keelmq-ns }
   ports: [{ name: name-servers, port: 9876 }]
@@ -35,7 +35,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: name-server
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   clusterIP: None
   # Nodes have to find each other to become ready.
@@ -51,7 +51,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: name-server
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   serviceName: keelmq-ns
   replicas: 2
@@ -66,7 +66,7 @@ spec:
         app.kubernetes.io/name: keelmq
         app.kubernetes.io/instance: keelmq
         app.kubernetes.io/component: name-server
-        app.kubernetes.io/version: "1.0.0"
+        app.kubernetes.io/version: "1.1.0"
     spec:
       terminationGracePeriodSeconds: 90
       securityContext:

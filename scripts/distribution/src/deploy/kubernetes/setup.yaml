@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: setup
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -18,7 +18,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: setup
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 rules:
   - { apiGroups: [apps], resources: [statefulsets], resourceNames: [keelmq, keelmq-ns], verbs: [get] }
   - { apiGroups: [""], resources: [configmaps], resourceNames: [keelmq-cluster], verbs: [get, patch] }
@@ -34,7 +34,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: setup
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: keelmq-setup }
 subjects: [{ kind: ServiceAccount, name: keelmq-setup }]
 ---
@@ -46,7 +46,7 @@ metadata:
     app.kubernetes.io/name: keelmq
     app.kubernetes.io/instance: keelmq
     app.kubernetes.io/component: setup
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   ttlSecondsAfterFinished: 0
   backoffLimit: 4
@@ -58,7 +58,7 @@ spec:
         app.kubernetes.io/name: keelmq
         app.kubernetes.io/instance: keelmq
         app.kubernetes.io/component: setup
-        app.kubernetes.io/version: "1.0.0"
+        app.kubernetes.io/version: "1.1.0"
     spec:
       restartPolicy: Never
       # A shell ignores SIGTERM as the first process, and each script can begin again.
