@@ -16,7 +16,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.UnaryOperator;
+import java.util.Optional;
 
 /**
  * Checks that this version finds everything that the writing version stored in a golden folder.
@@ -25,7 +25,7 @@ import java.util.function.UnaryOperator;
 final class GoldenCheck {
 
   private static final int NEW_MESSAGES = 20;
-  static final Duration RISES_WITHIN = Duration.ofSeconds(60);
+  static final Duration WITHIN = Duration.ofSeconds(60);
 
   private GoldenCheck() {}
 
@@ -35,8 +35,8 @@ final class GoldenCheck {
    * @param folder empty; contains the opened folder afterwards
    * @return differences from the manifest, and new writes that failed; empty if there are none
    */
-  static List<String> verify(Path archive, List<String> manifest, Path folder) throws Exception {
-    GoldenFolder.unpack(archive, folder);
+  static List<String> verify(Path zip, List<String> manifest, Path folder) throws Exception {
+    GoldenFolder.unpack(zip, folder);
     var flaws = new ArrayList<String>();
     Instant closedAt =
         Instant.ofEpochMilli(
@@ -45,15 +45,19 @@ final class GoldenCheck {
     // No message may become due, and the feature level may not rise, before the comparison.
     var wall = InstantSource.fixed(closedAt);
     var held = new ReplicaVersion("held", LevelRange.OF_THIS_VERSION.heldAt(level(manifest)));
-    try (var replica = GoldenReplica.open(folder, wall, options -> options.withVersion(held))) {
+    try (var store = GoldenReplica.archiveIn(folder, Optional.empty());
+        var replica =
+            GoldenReplica.open(
+                folder, wall, options -> options.withVersion(held).withArchive(store))) {
       compare(expected, GoldenManifest.of(replica.replica()), flaws);
       checkNewWrites(replica, flaws);
       replica.requireSound();
     }
     List<String> after;
-    try (var replica = GoldenReplica.open(folder, wall, UnaryOperator.identity())) {
+    try (var store = GoldenReplica.archiveIn(folder, Optional.empty());
+        var replica = GoldenReplica.open(folder, wall, options -> options.withArchive(store))) {
       StateView state = replica.replica().state();
-      if (!Waiting.until(RISES_WITHIN, () -> state.features().level() == LevelRange.NEWEST)) {
+      if (!Waiting.until(WITHIN, () -> state.features().level() == LevelRange.NEWEST)) {
         flaws.add("the feature level stays at " + state.features().level());
       }
       spread(replica);

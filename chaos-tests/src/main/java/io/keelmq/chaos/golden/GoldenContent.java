@@ -18,6 +18,7 @@ import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Placing;
+import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.TimerOptions;
@@ -31,7 +32,9 @@ import io.keelmq.v1.log.AdoptMessageIds;
 import io.keelmq.v1.log.AdvanceTime;
 import io.keelmq.v1.log.AssignPops;
 import io.keelmq.v1.log.AwaitMessageGroups;
+import io.keelmq.v1.log.BindNamespace;
 import io.keelmq.v1.log.CommitOffsets;
+import io.keelmq.v1.log.ConfirmTime;
 import io.keelmq.v1.log.ConvertConsumerGroup;
 import io.keelmq.v1.log.DeleteConsumerGroup;
 import io.keelmq.v1.log.DeleteTopic;
@@ -42,6 +45,8 @@ import io.keelmq.v1.log.EndSubscription;
 import io.keelmq.v1.log.EndTransaction;
 import io.keelmq.v1.log.FinishDeadLetters;
 import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.Guarded;
+import io.keelmq.v1.log.HandOver;
 import io.keelmq.v1.log.HeldForwarded;
 import io.keelmq.v1.log.ImportOffsets;
 import io.keelmq.v1.log.ImportRetries;
@@ -64,8 +69,10 @@ import io.keelmq.v1.log.RemoveBrokerGroup;
 import io.keelmq.v1.log.RunHeader;
 import io.keelmq.v1.log.SeekOffsets;
 import io.keelmq.v1.log.SendBack;
+import io.keelmq.v1.log.SendId;
 import io.keelmq.v1.log.SendMessages;
 import io.keelmq.v1.log.SetLimits;
+import io.keelmq.v1.log.SetMemberFilters;
 import io.keelmq.v1.log.SetOffsets;
 import io.keelmq.v1.log.SettleLeases;
 import io.keelmq.v1.log.StartOffsets;
@@ -78,6 +85,7 @@ import io.keelmq.v1.log.SubscriptionsInherited;
 import io.keelmq.v1.log.Trim;
 import io.keelmq.v1.log.TrimQueues;
 import io.keelmq.v1.log.UpdateFilters;
+import io.keelmq.v1.log.WithdrawMessage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -87,6 +95,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -101,6 +110,8 @@ final class GoldenContent {
 
   /** Replaces queue 3 of the spread topic. */
   private static final int NEW_QUEUE = 4;
+
+  private static final String EXPIRED = "golden-expired";
 
   private final GoldenReplica replica;
   private String producer = "golden-producer";
@@ -117,11 +128,46 @@ final class GoldenContent {
     return this;
   }
 
+  /**
+   * Moves the messages of two topics to the archive, in objects of their own. One topic is deleted,
+   * and a name in a lite topic is left to expire.
+   */
+  void writeOldMessages() {
+    await("the newest feature level", () -> state().features().level() == LevelRange.NEWEST);
+    archivedTopic("golden-retired");
+    archivedTopic("golden-archived");
+    apply(DeleteTopic.newBuilder().setTopic("golden-retired"));
+    putTopic(newTopic(EXPIRED, TopicType.LITE, 1).setLiteExpiryMillis(3_600_000));
+    sendToName("kept");
+    sendToName("expired");
+  }
+
+  private void sendToName(String name) {
+    ByteBuffer record = record();
+    var run =
+        run(Placing.AT_ONCE, EXPIRED, record).addMessageIds("m" + messages).addLiteNames(name);
+    store(batchOf(producer).addRuns(run), record);
+  }
+
+  private void archivedTopic(String name) {
+    putTopic(newTopic(name, TopicType.NORMAL, 2));
+    sendTo(name, 6);
+    long last = state().applied().index();
+    await(
+        name + " in the archive",
+        () -> {
+          apply(AdvanceTime.getDefaultInstance());
+          replica.snapshot();
+          return replica.replica().log().isArchived(last);
+        });
+  }
+
+  /** Runs hours after {@link #writeOldMessages}. */
   void write() {
-    if (!Waiting.until(
-        GoldenCheck.RISES_WITHIN, () -> state().features().level() == LevelRange.NEWEST)) {
-      throw new IllegalStateException("the feature level did not rise");
-    }
+    await("a jump of the log time", () -> state().timeline().version() > 0);
+    // This name outlives the jump, so the messages of the other one leave a gap.
+    sendToName("kept");
+    apply(ConfirmTime.getDefaultInstance());
     putTopic(newTopic("golden-by-size", TopicType.NORMAL, 1).setRetentionBytes(1 << 20));
     for (TopicType type : EnumSet.range(TopicType.NORMAL, TopicType.MIXED)) {
       putTopic(
@@ -165,6 +211,16 @@ final class GoldenContent {
     compressedBodies();
     changedType();
     liteTopic();
+    timersByKey();
+    unansweredAndWithdrawn();
+    queueOrder();
+    handOvers();
+    namespacesAndGuards();
+    batchOfABroker();
+    expiredName();
+    await(
+        "a retired object",
+        () -> replica.replica().archiveStatus().orElseThrow().getRetiredObjects() > 0);
     apply(
         SetLimits.newBuilder()
             .addLimits(LimitValue.newBuilder().setName("topics").setValue(300_000)));
@@ -690,6 +746,120 @@ final class GoldenContent {
         var run = run(placing, name, record).setSavedBytes(plain.length - stored.length);
         store(nextBatch().addRuns(run), record);
       }
+    }
+  }
+
+  /** Leaves a timer that has replaced another, and half messages that will cancel or set one. */
+  private void timersByKey() {
+    String name = "golden-timers";
+    putTopic(newTopic(name, TopicType.MIXED, 1));
+    Placing later = Placing.at(state().applied().timeMillis() + THIRTY_DAYS_MILLIS);
+    Placing half = Placing.onCommit(HALF_DAY_MILLIS);
+    for (Placing placing :
+        List.of(
+            later.with(new TimerOptions("order-1", false, 0)),
+            later.with(new TimerOptions("order-1", false, 0)),
+            half.with(new TimerOptions("order-1", true, 0)),
+            half.with(new TimerOptions("order-2", false, HALF_DAY_MILLIS)))) {
+      ByteBuffer record = record();
+      store(nextBatch().addRuns(run(placing, name, record)), record);
+    }
+  }
+
+  /**
+   * A group with canaries has an abandoned and a prefetched lease, a parked and a skipped message,
+   * and a pause that an update has begun.
+   */
+  private void unansweredAndWithdrawn() {
+    String name = "golden-canary";
+    putTopic(newTopic(name, TopicType.NORMAL, 1));
+    sendTo(name, 6);
+    apply(
+        ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto(name).toBuilder().setCanary(true));
+    apply(subscription(name, name));
+    var next = GrantLeases.Grant.newBuilder().setNextMessages(1);
+    LeaseId abandoned = lease(name, name, next);
+    settle(
+        name, name, Commands.settlement(SettleLeases.Kind.ABANDON, abandoned, OffsetSet.EMPTY, 0));
+    replica.apply(
+        Reply.Leased.class,
+        Commands.of(grant(name, name, next).getGrantLeases().toBuilder().setPrefetched(true)));
+    var withdraw =
+        WithdrawMessage.newBuilder().setConsumerGroup(name).setTopic(name).setOutstanding(true);
+    apply(withdraw.clone().setOffset(3).setPark(true).setReason("golden reason"));
+    apply(withdraw.setOffset(5));
+    apply(PauseConsumerGroup.newBuilder().setConsumerGroup(name).setPaused(true).setOfUpdate(true));
+  }
+
+  /** A FIFO group locks a queue whose messages have no message group. */
+  private void queueOrder() {
+    String name = "golden-ordered";
+    putTopic(newTopic(name, TopicType.NORMAL, 1));
+    sendTo(name, 2);
+    apply(ConsumerGroupSettings.ofFifo().toProto(name));
+    apply(subscription(name, name));
+    lease(name, name, fromCursor(0, 1, QueueOrder.HASH, OffsetSet.of(0)));
+  }
+
+  /** The members of a group have different filters, and one has handed a message over. */
+  private void handOvers() {
+    String group = "golden-members";
+    Topic topic = stored(TopicType.NORMAL);
+    apply(StartOffsets.newBuilder().setConsumerGroup(group).setTopic(topic.name()));
+    apply(
+        SetMemberFilters.newBuilder()
+            .setConsumerGroup(group)
+            .setTopic(topic.name())
+            .addFilters(new FilterText(FilterText.Kind.TAG, "even").toProto())
+            .addFilters(new FilterText(FilterText.Kind.TAG, "odd").toProto()));
+    apply(HandOver.newBuilder().setConsumerGroup(group).setTopicId(topic.id()).addOffsets(1));
+    apply(AdvanceTime.getDefaultInstance());
+  }
+
+  private void namespacesAndGuards() {
+    apply(
+        BindNamespace.newBuilder()
+            .setTopic(topic(TopicType.NORMAL))
+            .setNamespace(GoldenManifest.NAMESPACE)
+            .setBound(true));
+    putTopic(newTopic("guarded", TopicType.NORMAL, 1));
+    apply(
+        Guarded.newBuilder()
+            .setNextId(state().nextId())
+            .setTopic("guarded")
+            .setChange(Commands.of(DeleteTopic.newBuilder().setTopic("guarded"))));
+  }
+
+  /** One run has the sends of two clients. */
+  private void batchOfABroker() {
+    String name = "golden-batched";
+    putTopic(newTopic(name, TopicType.NORMAL, 1));
+    var records = new ByteBuffer[] {record(), record()};
+    store(
+        nextBatch()
+            .addRuns(run(Placing.AT_ONCE, name, records))
+            .addIds(SendId.newBuilder().setClientId("a").setMessageId("m"))
+            .addIds(SendId.newBuilder().setSkipped(1).setClientId("b").setMessageId("n")),
+        records);
+  }
+
+  private void expiredName() {
+    Topic topic = state().topic(EXPIRED).orElseThrow();
+    await("the expiry of a name", () -> state().countExpired(topic, 0, 3) > 0);
+  }
+
+  private static void await(String what, BooleanSupplier condition) {
+    if (!Waiting.until(GoldenCheck.WITHIN, condition)) {
+      throw new IllegalStateException("waited in vain for " + what);
+    }
+  }
+
+  /** Sends single messages to the queues of a topic in turn. */
+  private void sendTo(String topic, int count) {
+    int queues = state().topic(topic).orElseThrow().queues();
+    for (int i = 0; i < count; i++) {
+      ByteBuffer record = record();
+      store(nextBatch().addRuns(run(Placing.AT_ONCE, topic, record).setQueue(i % queues)), record);
     }
   }
 

@@ -1,15 +1,19 @@
 package io.keelmq.chaos.golden;
 
+import io.keelmq.broker.replica.RaftReplicaOptions;
+import io.keelmq.broker.replica.archive.ArchiveAccess;
+import io.keelmq.broker.replica.retention.RetentionPolicy;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.UnaryOperator;
+import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
@@ -17,13 +21,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * Creates and opens golden folders: an archive with the data folder of a replica as a released
+ * Creates and opens golden folders: a zip file with the data folder of a replica as a released
  * version wrote it, and a manifest of its content. Each later version must open the folder, find
  * everything, and accept new writes.
  */
 @Command(
     name = "golden",
-    description = "create ARCHIVE MANIFEST with this version; verify that this version opens one.")
+    description = "create ZIP MANIFEST with this version; verify that this version opens one.")
 public final class GoldenFolder {
 
   /** The first line of the manifest, before the content: when the folder was closed. */
@@ -31,48 +35,63 @@ public final class GoldenFolder {
 
   @Command(name = "create")
   int create(
-      @Parameters(paramLabel = "ARCHIVE") Path archive,
-      @Parameters(paramLabel = "MANIFEST") Path manifest)
+      @Parameters(paramLabel = "ZIP") Path zip, @Parameters(paramLabel = "MANIFEST") Path manifest)
       throws Exception {
     Path folder = Files.createTempDirectory("golden-");
     var lines = new ArrayList<String>();
-    try (var replica =
-        GoldenReplica.open(folder, InstantSource.system(), UnaryOperator.identity())) {
+    // The replica then has a jump of its log time, which needs a confirmation.
+    InstantSource earlier = InstantSource.offset(InstantSource.system(), Duration.ofHours(-2));
+    try (var store = GoldenReplica.archiveIn(folder, Optional.of(Duration.ofSeconds(1)));
+        var replica = GoldenReplica.open(folder, earlier, options -> archiving(options, store))) {
+      new GoldenContent(replica).as("golden-earlier").writeOldMessages();
+      replica.requireSound();
+    }
+    try (var store = GoldenReplica.archiveIn(folder, Optional.empty());
+        var replica =
+            GoldenReplica.open(
+                folder, InstantSource.system(), options -> options.withArchive(store))) {
       new GoldenContent(replica).write();
       lines.add(CLOSED_AT + replica.replica().state().applied().timeMillis());
       lines.addAll(GoldenManifest.of(replica.replica()));
       replica.requireSound();
     }
-    pack(folder, archive);
+    pack(folder, zip);
     Files.write(manifest, lines);
-    System.out.println(archive + " has " + Files.size(archive) + " bytes");
+    System.out.println(zip + " has " + Files.size(zip) + " bytes");
     return 0;
   }
 
   @Command(name = "verify")
   int verify(
-      @Parameters(paramLabel = "ARCHIVE") Path archive,
-      @Parameters(paramLabel = "MANIFEST") Path manifest)
+      @Parameters(paramLabel = "ZIP") Path zip, @Parameters(paramLabel = "MANIFEST") Path manifest)
       throws Exception {
     Path folder = Files.createTempDirectory("golden-");
-    List<String> flaws = GoldenCheck.verify(archive, Files.readAllLines(manifest), folder);
+    List<String> flaws = GoldenCheck.verify(zip, Files.readAllLines(manifest), folder);
     flaws.forEach(System.out::println);
     System.out.println(flaws.isEmpty() ? "unchanged" : "changed");
     return flaws.isEmpty() ? 0 : 1;
   }
 
-  private static void pack(Path folder, Path archive) throws IOException {
+  /** Deletes each archived segment at once, however little space that frees. */
+  private static RaftReplicaOptions archiving(RaftReplicaOptions options, ArchiveAccess store) {
+    return options
+        .withArchive(store)
+        .withRetention(
+            RetentionPolicy.DEFAULT.with(0, 0, 0, Duration.ZERO).withRest(Duration.ofMillis(100)));
+  }
+
+  private static void pack(Path folder, Path zip) throws IOException {
     try (Stream<Path> found = Files.walk(folder);
-        OutputStream file = Files.newOutputStream(archive);
-        var zip = new ZipOutputStream(file)) {
-      zip.setLevel(9);
+        OutputStream file = Files.newOutputStream(zip);
+        var files = new ZipOutputStream(file)) {
+      files.setLevel(9);
       for (Path each :
           found.filter(Files::isRegularFile).filter(GoldenFolder::counts).sorted().toList()) {
         var entry = new ZipEntry(folder.relativize(each).toString());
         entry.setLastModifiedTime(FileTime.fromMillis(0));
-        zip.putNextEntry(entry);
-        Files.copy(each, zip);
-        zip.closeEntry();
+        files.putNextEntry(entry);
+        Files.copy(each, files);
+        files.closeEntry();
       }
     }
   }
@@ -83,9 +102,9 @@ public final class GoldenFolder {
     return !name.equals("reserve") && !name.startsWith("LOG");
   }
 
-  static void unpack(Path archive, Path folder) throws IOException {
-    try (var zip = FileSystems.newFileSystem(archive);
-        Stream<Path> entries = Files.walk(zip.getPath("/"))) {
+  static void unpack(Path zip, Path folder) throws IOException {
+    try (var files = FileSystems.newFileSystem(zip);
+        Stream<Path> entries = Files.walk(files.getPath("/"))) {
       for (Path entry : entries.filter(Files::isRegularFile).toList()) {
         Path target = folder.resolve(entry.getRoot().relativize(entry).toString());
         Files.createDirectories(target.getParent());

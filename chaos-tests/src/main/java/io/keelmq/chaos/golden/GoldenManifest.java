@@ -6,6 +6,7 @@ import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.CommandLevels;
+import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Spread;
@@ -16,13 +17,20 @@ import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.StateRecords.Progress;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Subscription;
+import io.keelmq.broker.state.model.TimerOptions;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.broker.state.model.Unanswered;
+import io.keelmq.local.Waiting;
+import io.keelmq.v1.ArchiveStatus;
 import io.keelmq.v1.log.LogCommand;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.zip.CRC32C;
 
 /**
@@ -34,6 +42,9 @@ final class GoldenManifest {
 
   /** Begins the line with the feature level, which is missing at the first level. */
   static final String LEVEL = "feature level ";
+
+  /** The only namespace whose bindings are listed. */
+  static final String NAMESPACE = "golden";
 
   /** The manifests of earlier levels list no commands. */
   private static final int COMMANDS_FROM_LEVEL = 5;
@@ -54,6 +65,7 @@ final class GoldenManifest {
     manifest.topics();
     manifest.groups();
     manifest.catalogue();
+    manifest.archive();
     manifest.commands();
     manifest.rest();
     return manifest.lines;
@@ -81,12 +93,19 @@ final class GoldenManifest {
       if (state.isRetryTopic(topic)) {
         line("  retries of a consumer group");
       }
+      if (state.isBound(topic.name(), NAMESPACE)) {
+        line("  used by the namespace %s", NAMESPACE);
+      }
       topic.spread().ifPresent(spread -> spread(topic, spread));
       for (int queue = 0; queue < topic.queues(); queue++) {
         var bounds = state.bounds(topic.id(), queue);
         line("  queue %d from %d to %d", queue, bounds.firstOffset(), bounds.endOffset());
         if (!state.finishedLetters(topic, queue).isEmpty()) {
           line("    finished letters %s", state.finishedLetters(topic, queue));
+        }
+        long expired = state.countExpired(topic, bounds.firstOffset(), bounds.endOffset());
+        if (expired > 0) {
+          line("    %d expired", expired);
         }
         for (StoredRun run : state.runs(topic.id(), queue, bounds.firstOffset(), MOST)) {
           line(
@@ -104,9 +123,10 @@ final class GoldenManifest {
           run.source()
               .map(StateRecords.Source::failure)
               .filter(failure -> !failure.equals(StateRecords.Failure.UNKNOWN))
-              .ifPresent(
-                  failure ->
-                      line("      failed %d times with %s.", failure.attempts(), failure.error()));
+              .ifPresent(this::failure);
+          if (replica.log().isArchived(run.logIndex())) {
+            line("      is archived");
+          }
         }
       }
       for (HeldRun held : state.held(topic.id(), Optional.empty(), MOST)) {
@@ -118,6 +138,7 @@ final class GoldenManifest {
             held.dueMillis(),
             held.checks(),
             bytes(held.run()));
+        timer(topic, held);
         retry(held.run());
         standing(topic, held.run());
       }
@@ -126,6 +147,25 @@ final class GoldenManifest {
       line(
           "dead letters %s retention %d first queues %d",
           settings.topic(), settings.retentionMillis(), settings.firstQueues());
+    }
+  }
+
+  private void failure(StateRecords.Failure failure) {
+    line("      failed %d times with %s.", failure.attempts(), failure.error());
+    if (failure.reason() != DeadLetterReason.UNKNOWN) {
+      line("      for the reason %s", failure.reason());
+    }
+  }
+
+  private void timer(Topic topic, HeldRun held) {
+    TimerOptions timer = held.timer();
+    if (!timer.isNone()) {
+      line(
+          "      timer key %s cancels %s delay %d belongs to %s",
+          timer.key(),
+          timer.cancels(),
+          timer.delayMillis(),
+          state.timer(topic.id(), timer.key()).map(HeldRun::id));
     }
   }
 
@@ -192,10 +232,17 @@ final class GoldenManifest {
     }
   }
 
-  /** Read through the log, as a reader receives them. */
+  /** Read through the log or from the archive, as a reader receives them. */
   private String bytes(StoredRun run) {
     var checksum = new CRC32C();
-    checksum.update(replica.log().records(run).orElseThrow());
+    var records = new AtomicReference<ByteBuffer>();
+    Waiting.until(
+        GoldenCheck.WITHIN,
+        () -> {
+          replica.log().records(run).ifPresent(records::set);
+          return records.get() != null || !replica.log().isArchived(run.logIndex());
+        });
+    checksum.update(Objects.requireNonNull(records.get(), () -> "cannot read " + run));
     return "%d %08x".formatted(run.bytes(), checksum.getValue());
   }
 
@@ -216,6 +263,9 @@ final class GoldenManifest {
       if (group.paused()) {
         line("  is paused");
       }
+      if (settings.canary()) {
+        line("  has canaries");
+      }
       if (state.assignsPops(group.name())) {
         line("  is set to POP");
       }
@@ -226,6 +276,11 @@ final class GoldenManifest {
       }
       for (Topic topic : state.topics()) {
         subscription(group, topic);
+        new TreeMap<>(state.missed(group.id(), topic.id()).counts())
+            .forEach((cause, count) -> line("  %s missed %d by %s", topic.name(), count, cause));
+        for (var filter : state.memberFilters(topic.id(), group.id())) {
+          line("  %s member with filter %s", topic.name(), filter.expression());
+        }
         for (var filter : state.filters(group.id(), topic.id())) {
           line("  %s filter %d %s", topic.name(), filter.number(), filter.text().expression());
         }
@@ -286,6 +341,9 @@ final class GoldenManifest {
     if (state.isStartUndecided(at)) {
       line("    start undecided");
     }
+    if (!state.withdrawn(at).isEmpty()) {
+      line("    withdrawn %s", state.withdrawn(at));
+    }
     line("    lowest %d", state.lowestOutstanding(group.id(), topic.id(), queue));
     for (Batch batch : state.leased(group.id(), topic.id(), queue, Optional.empty(), MOST)) {
       line("    leased %s", text(batch));
@@ -301,14 +359,32 @@ final class GoldenManifest {
   }
 
   private static String text(Batch batch) {
-    return "%s %s attempt %d hash %d client %s until %d"
+    Unanswered unanswered = batch.unanswered();
+    return "%s %s attempt %d hash %d client %s until %d%s"
         .formatted(
             batch.id(),
             batch.offsets(),
             batch.attempt(),
             batch.messageGroupHash(),
             batch.clientId(),
-            batch.deadlineMillis());
+            batch.deadlineMillis(),
+            unanswered.equals(Unanswered.NONE)
+                ? ""
+                : " unanswered %d counts %s".formatted(unanswered.times(), unanswered.isAttempt()));
+  }
+
+  private void archive() {
+    ArchiveStatus status = replica.archiveStatus().orElseThrow();
+    if (status.getEndIndex() > 0) {
+      line(
+          "archive to entry %d: %d objects of %d bytes for %d, %d retired of %d bytes",
+          status.getEndIndex(),
+          status.getObjects(),
+          status.getStoredBytes(),
+          status.getBodyBytes(),
+          status.getRetiredObjects(),
+          status.getRetiredBytes());
+    }
   }
 
   private void catalogue() {
@@ -360,6 +436,15 @@ final class GoldenManifest {
     state
         .producer("golden-producer")
         .ifPresent(found -> line("producer %d %d", found.epoch(), found.lastSequence()));
+    for (var shift : state.timeline().shifts()) {
+      line(
+          "clocks moved from %d to %d skipped %d step %d counts from %d",
+          shift.sinceMillis(),
+          shift.toMillis(),
+          shift.skippedMillis(),
+          shift.stepMillis(),
+          shift.countsMillis());
+    }
     line("held %d", state.heldCounts().waiting());
     line("due %d", state.nextDueMillis().orElse(0));
     for (MemberRecord memberRecord : state.members()) {

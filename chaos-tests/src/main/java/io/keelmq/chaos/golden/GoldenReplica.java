@@ -3,18 +3,26 @@ package io.keelmq.chaos.golden;
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
 import io.keelmq.broker.ReplicaControl.Refused;
+import io.keelmq.broker.archive.ArchiveOptions;
+import io.keelmq.broker.archive.FileStore;
+import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.replica.RaftReplicaOptions;
+import io.keelmq.broker.replica.archive.ArchiveAccess;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.chaos.kills.LoneReplica;
 import io.keelmq.common.HostPort;
 import io.keelmq.local.PortPlan;
 import io.keelmq.local.Seed;
 import io.keelmq.raftlog.SegmentedLogOptions;
+import io.keelmq.server.Scheduler;
 import io.keelmq.server.SystemScheduler;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 
@@ -75,6 +83,19 @@ final class GoldenReplica extends LoneReplica {
       throw e;
     }
     return opened;
+  }
+
+  /**
+   * The archive of a golden folder, which is in that folder. The caller closes it.
+   *
+   * @param after empty if no further message may move there
+   */
+  static ArchiveAccess archiveIn(Path folder, Optional<Duration> after) throws IOException {
+    Path bucket = Files.createDirectories(folder.resolve("bucket"));
+    var options =
+        new ArchiveOptions(
+            "file://" + bucket, after, Duration.ofDays(1), () -> new FileStore(bucket));
+    return new ArchiveAccess(options, Scheduler.SYSTEM, new MemoryShare(1 << 20));
   }
 
   /** Fails if the replica has left its group meanwhile. */

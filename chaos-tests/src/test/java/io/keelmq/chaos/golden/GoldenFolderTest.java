@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.model.QueueOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,16 +23,16 @@ class GoldenFolderTest {
 
   @Test
   void opensFoldersOfEveryEarlierVersion() throws Exception {
-    List<Path> archives;
+    List<Path> zips;
     try (var found = Files.list(FOLDERS)) {
-      archives = found.filter(file -> file.toString().endsWith(".zip")).sorted().toList();
+      zips = found.filter(file -> file.toString().endsWith(".zip")).sorted().toList();
     }
-    assertFalse(archives.isEmpty());
-    for (Path archive : archives) {
-      assertTrue(Files.size(archive) < 300_000, archive + " is too large for a repository");
-      String version = archive.getFileName().toString().replace(".zip", "");
+    assertFalse(zips.isEmpty());
+    for (Path zip : zips) {
+      assertTrue(Files.size(zip) < 300_000, zip + " is too large for a repository");
+      String version = zip.getFileName().toString().replace(".zip", "");
 
-      var flaws = GoldenCheck.verify(archive, manifest(version), folder.resolve(version));
+      var flaws = GoldenCheck.verify(zip, manifest(version), folder.resolve(version));
 
       assertEquals(List.of(), flaws, version);
     }
@@ -117,6 +118,43 @@ class GoldenFolderTest {
       })
   void level6HasEachOfItsRowsAndCommands(String kind) throws Exception {
     assertTrue(manifest("level-6").stream().anyMatch(line -> line.contains(kind)), kind);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "is archived",
+        "archive to entry",
+        "1 retired of",
+        "clocks moved from",
+        "timer key order-1 cancels false",
+        "timer key order-1 cancels true",
+        "timer key order-2 cancels false delay 43200000",
+        "has canaries",
+        "withdrawn [3 5]",
+        "missed 1 by SKIP",
+        "unanswered 1",
+        "for the reason PARKED",
+        "hash " + QueueOrder.HASH,
+        "member with filter odd",
+        "used by the namespace",
+        "1 expired",
+        "ChangeArchive of level 7",
+        "FollowClocks of level 7",
+        "ConfirmTime of level 7",
+        "SendMessages of level 7",
+        "GrantLeases of level 7",
+        "SettleLeases of level 7",
+        "CreateConsumerGroup of level 7",
+        "PauseConsumerGroup of level 7",
+        "WithdrawMessage of level 7",
+        "SetMemberFilters of level 7",
+        "HandOver of level 7",
+        "BindNamespace of level 7",
+        "Guarded of level 7"
+      })
+  void level7HasEachOfItsRowsAndCommands(String kind) throws Exception {
+    assertTrue(manifest("level-7").stream().anyMatch(line -> line.contains(kind)), kind);
   }
 
   @Test

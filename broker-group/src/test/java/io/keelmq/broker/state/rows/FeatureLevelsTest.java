@@ -27,7 +27,7 @@ class FeatureLevelsTest {
   /** A line for each feature of a released level. */
   private static final Path RELEASED = Path.of("src/test/resources/golden/features.txt");
 
-  private static final int NEWEST_RELEASED = 6;
+  private static final int NEWEST_RELEASED = 7;
 
   private final StateScript script = new StateScript();
 
