@@ -104,8 +104,11 @@ public final class QueueSizes {
     return to[0];
   }
 
-  /** Returns false if the visitor did. */
-  private static boolean walk(
+  /**
+   * Visits the runs of a queue, oldest first, until the visitor returns false. Returns false if it
+   * did.
+   */
+  public static boolean walk(
       StateView state,
       long topicId,
       int queue,

@@ -170,8 +170,13 @@ final class QueueTrims {
     }
     // The rows of a topic that is being deleted are deleted anyway.
     ends.keySet().removeIf(queue -> state.topic(queue.topicId()).isEmpty());
-    // The archived messages before them would be deleted too, and they take no disk space.
-    ends.keySet().removeIf(this::beginsInArchive);
+    long archiveEnd = archive.head().endIndex();
+    if (archiveEnd > 0) {
+      // A trim deletes all earlier messages too, and the archived ones take no disk space.
+      rowsLeft = ROWS_PER_STEP;
+      ends.replaceAll((queue, end) -> endOfLocalRuns(queue, end, archiveEnd));
+      ends.values().removeIf(end -> end == 0);
+    }
     var trims = new ArrayList<Trim>();
     ends.forEach(
         (queue, end) ->
@@ -185,14 +190,26 @@ final class QueueTrims {
     return trims;
   }
 
-  private boolean beginsInArchive(Queue queue) {
-    long endIndex = archive.head().endIndex();
-    if (endIndex == 0) {
-      return false;
-    }
-    long first = state.bounds(queue.topicId(), queue.number()).firstOffset();
-    return state.runs(queue.topicId(), queue.number(), first, 1).stream()
-        .anyMatch(run -> run.logIndex() < endIndex);
+  /**
+   * The end of a queue's oldest runs, up to {@code toOffset} and the first archived one; 0 if there
+   * are none. After a relocation, and among dead letters, an archived run can follow local ones.
+   */
+  private long endOfLocalRuns(Queue queue, long toOffset, long archiveEnd) {
+    long[] end = {0};
+    QueueSizes.walk(
+        state,
+        queue.topicId(),
+        queue.number(),
+        state.bounds(queue.topicId(), queue.number()),
+        run -> {
+          boolean isArchived = run.logIndex() >= 0 && run.logIndex() < archiveEnd;
+          if (isArchived || run.firstOffset() >= toOffset) {
+            return false;
+          }
+          end[0] = run.firstOffset() + run.count();
+          return --rowsLeft > 0;
+        });
+    return end[0];
   }
 
   /** Returns false if the run is too young. Then the later runs of its queue are too. */

@@ -4,13 +4,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.Reply;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads.Row;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.testing.PassingTables;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.ArchivedObject;
+import io.keelmq.v1.log.ChangeArchive;
+import io.keelmq.v1.log.RunKey;
 import io.keelmq.v1.log.Trim;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -173,6 +180,28 @@ class QueueTrimsTest {
     assertEquals(List.of(inThem), ends(trims.byDisk(29, 0)));
     assertEquals(inThem, runsRead);
     assertEquals(List.of(), trims.byDisk(29, 1));
+  }
+
+  @Test
+  void aFullDiskDeletesNoArchivedMessage() {
+    script.topic("t", 2);
+    send(2, 3);
+    // The first message of queue 1 stays local, in front of two archived ones.
+    StoredRun first = script.view.runs(1, 1, 0, 1).get(0);
+    List<RunKey> row = List.of(TestCommands.runKey(1, 1, 0));
+    script.apply(
+        TestCommands.placedRelocation(
+            List.of(TestCommands.copy(first.address(), 100, 10, row, List.of()))));
+    var object = ArchivedObject.newBuilder().setName("a").setToIndex(script.log.size());
+    object.setStoredBytes(70).setFooterBytes(30);
+    StateScript.expect(
+        Reply.Done.class, script.apply(Commands.of(ChangeArchive.newBuilder().setAdd(object))));
+    send(2, 3);
+
+    List<Trim> found = trims.byDisk(script.log.size(), 0);
+
+    assertEquals(List.of(1), found.stream().map(Trim::getQueue).toList());
+    assertEquals(List.of(1L), ends(found));
   }
 
   @Test
