@@ -59,6 +59,19 @@ class ArchiveTest {
   }
 
   @Test
+  void aStandbyFreesItsSegmentsAndArchivesWhenItHasTakenOver() throws Exception {
+    RaftReplica standby = cluster.addStandby("n4", access);
+    cluster.assertBodies(standby);
+
+    cluster.group.changeMembers(TestCommands.promoteReplica("n4"));
+    cluster.group.joinUntilVoter("n4");
+    cluster.group.lead("n4");
+    cluster.archiveMore();
+
+    cluster.assertAllEqual();
+  }
+
+  @Test
   void aDamagedObjectIsReportedAndStopsNoReplica() throws Exception {
     RaftReplica leader = cluster.group.leader();
     var list = VerifyArchiveRequest.newBuilder().setListOnly(true).build();

@@ -16,14 +16,18 @@ import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.model.CommandLevels;
+import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.PlacedCommand;
+import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords;
+import io.keelmq.broker.state.model.TimerOptions;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.LevelFive;
 import io.keelmq.broker.state.testing.LiteScript;
@@ -35,12 +39,16 @@ import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.v1.LiteStart;
+import io.keelmq.v1.log.AlterConsumerGroup;
+import io.keelmq.v1.log.ArchivedObject;
+import io.keelmq.v1.log.ChangeArchive;
+import io.keelmq.v1.log.GrantLeases;
 import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.SettleLeases;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
@@ -69,7 +77,7 @@ class MixedLevelsTest {
     try (var cluster = new ReplicaCluster(folder, 3)) {
       begin(cluster);
       for (String leader : new String[] {"n1", "n3", "n2", "n1"}) {
-        lead(cluster, leader);
+        cluster.lead(leader);
         cluster.send("led by " + leader);
         hear(cluster);
         cluster.send("after all were heard");
@@ -81,7 +89,7 @@ class MixedLevelsTest {
       cluster.set("n3", options -> options.withVersion(NEW));
       cluster.open("n3");
       hearUntil(cluster, () -> cluster.leader().state().features().level() == 2);
-      lead(cluster, "n3");
+      cluster.lead("n3");
       cluster.send("at the new level");
       hear(cluster);
       cluster.commonState();
@@ -123,7 +131,7 @@ class MixedLevelsTest {
       var end = TestCommands.endSubscription("reader", "grows");
       assertFalse(cluster.leader().state().features().reaches(CommandLevels.needed(end)));
       cluster.apply(TestCommands.createTopic("t", TopicType.NORMAL, 1, 0));
-      proposesNoCommandOfLevelFive(cluster);
+      proposesNone(cluster, LevelFive.COMMANDS);
       cluster.apply(TestCommands.createTopic("ids", TopicType.NORMAL, 1, 0));
       var byId =
           TestCommands.sendMessages(
@@ -187,12 +195,7 @@ class MixedLevelsTest {
               TestCommands.importRetries("started", "once", 0, List.of()),
               TestCommands.setOffsets("started", "once", List.of(TestCommands.commit(0, 0, 0, 1))),
               TestCommands.locateSend("once", 0, 1, "c", "m", OptionalInt.of(0)));
-      for (LogCommand command : commands) {
-        assertInstanceOf(
-            ProposalOutcome.NotProposed.class,
-            ReplicaCluster.propose(cluster.leader(), command)
-                .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS));
-      }
+      proposesNone(cluster, commands);
 
       assertEquals(ConsumptionKind.LEASE, kindAfterAMove(cluster, "before"));
 
@@ -223,6 +226,64 @@ class MixedLevelsTest {
     }
   }
 
+  @Test
+  void usesLevelSevenOnlyWhenAllReplicasSupportIt() throws Exception {
+    var level6 = new ReplicaVersion("1.0.0", new LevelRange(1, 6));
+    var level7 = new ReplicaVersion("1.1.0", new LevelRange(1, 7));
+    try (var cluster = new ReplicaCluster(folder, 3)) {
+      List.of("n1", "n2")
+          .forEach(node -> cluster.set(node, options -> options.withVersion(level7)));
+      cluster.set("n3", options -> options.withVersion(level6));
+      cluster.begin().createTopic();
+      hearUntil(cluster, () -> cluster.leader().state().features().level() == 6);
+
+      proposesNone(cluster, commandsOfLevelSeven());
+
+      cluster.close("n3");
+      cluster.set("n3", options -> options.withVersion(level7));
+      cluster.open("n3");
+      hearUntil(cluster, () -> cluster.leader().state().features().level() == 7);
+      commandsOfLevelSeven().forEach(cluster::apply);
+
+      cluster.commonState();
+      assertEquals(1, cluster.replica("n3").archiveStatus().orElseThrow().getObjects());
+      assertTrue(cluster.fatal.isEmpty(), cluster.fatal::toString);
+    }
+  }
+
+  /** One for each branch of {@link CommandLevels} that leads to level 7. */
+  private static List<LogCommand> commandsOfLevelSeven() {
+    String topic = ReplicaCluster.TOPIC;
+    var object = ArchivedObject.newBuilder().setName("a").setToIndex(2);
+    var group = ConsumerGroupSettings.of(ConsumptionKind.LEASE).toProto("g").toBuilder();
+    var grant = GrantLeases.newBuilder().setConsumerGroup("g").setTopic(topic).build();
+    var settle = SettleLeases.newBuilder().setConsumerGroup("g").setTopic(topic);
+    settle.addSettlementsBuilder().setKind(SettleLeases.Kind.ABANDON);
+    var forwarded = TestCommands.producerSequence("broker", 1, 1).toBuilder();
+    forwarded.addIdsBuilder();
+    var timer = Placing.at(1).with(new TimerOptions("key", false, 0));
+    return List.of(
+        Commands.of(
+            ChangeArchive.newBuilder().setAdd(object.setStoredBytes(70).setFooterBytes(30))),
+        TestCommands.followClocks(0, 1, OptionalLong.empty()),
+        TestCommands.confirmTime(),
+        TestCommands.bindNamespace(topic, "shop", true),
+        Commands.of(group.setCanary(true)),
+        Commands.of(AlterConsumerGroup.newBuilder().setConsumerGroup("g").setCanary(false)),
+        Commands.of(grant.toBuilder().setPrefetched(true)),
+        Commands.of(grant.toBuilder().addGrants(TestCommands.nextMessages(1))),
+        Commands.of(settle),
+        Commands.of(TestCommands.park("g", topic, 0)),
+        TestCommands.pauseConsumerGroup("g", true, true),
+        TestCommands.setMemberFilters("pulling", topic, List.of()),
+        TestCommands.handOver("pulling", 1, 0, List.of(0L), ""),
+        TestCommands.sendMessages(forwarded.build(), List.of()),
+        TestCommands.sendMessages(
+            TestCommands.producerSequence("p", 1, 1),
+            List.of(TestCommands.run(topic, 0, 1, 0, 0, List.of(), timer))),
+        TestCommands.guarded(TestCommands.guard(9, topic, ""), TestCommands.deleteTopic(topic)));
+  }
+
   private static ConsumptionKind kindAfterAMove(ReplicaCluster cluster, String name)
       throws Exception {
     Spreads.conversionDuringAMove(name).forEach(cluster::apply);
@@ -239,12 +300,12 @@ class MixedLevelsTest {
   }
 
   /** A replica that has just lost its leadership refuses for another reason. */
-  private static void proposesNoCommandOfLevelFive(ReplicaCluster cluster) {
+  private static void proposesNone(ReplicaCluster cluster, List<LogCommand> commands) {
     await()
         .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
         .untilAsserted(
             () -> {
-              for (LogCommand command : LevelFive.COMMANDS) {
+              for (LogCommand command : commands) {
                 ProposalOutcome outcome =
                     ReplicaCluster.propose(cluster.leader(), command, LevelFive.records(command))
                         .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
@@ -317,7 +378,7 @@ class MixedLevelsTest {
   void aLeaderThatDoesNotAskIsFoundOutByTheReplicaThatWouldNotUnderstand() throws Exception {
     try (var cluster = new ReplicaCluster(folder, 3)) {
       begin(cluster);
-      lead(cluster, "n1");
+      cluster.lead("n1");
       cluster.commonState();
 
       long raised = cluster.apply(TestCommands.raiseLevel(2, "0.2.0")).index();
@@ -347,7 +408,7 @@ class MixedLevelsTest {
       cluster.send("for the log of n3");
       cluster.commonState();
       cluster.close("n3");
-      lead(cluster, "n1");
+      cluster.lead("n1");
       cluster.apply(TestCommands.raiseLevel(2, "0.2.0"));
       // Raft discards the log up to the second-newest snapshot.
       for (int i = 0; i < 3; i++) {
@@ -376,18 +437,6 @@ class MixedLevelsTest {
     }
     cluster.set("n3", options -> options.withVersion(OLD));
     cluster.begin().createTopic();
-  }
-
-  private static void lead(ReplicaCluster cluster, String node) {
-    cluster.until(
-        () -> {
-          RaftReplica leader = cluster.leader();
-          if (!cluster.leaderNode().equals(node)) {
-            leader.transferLeadership(Optional.of(node));
-            return false;
-          }
-          return true;
-        });
   }
 
   /** Exchanges the levels as a leader's broker does every second, but without the network. */

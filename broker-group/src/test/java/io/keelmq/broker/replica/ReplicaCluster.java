@@ -22,6 +22,7 @@ import io.keelmq.broker.replica.datadir.DamagedFolderException;
 import io.keelmq.broker.replica.replication.ApplyLoop;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.model.Applied;
+import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.TopicType;
@@ -82,6 +83,7 @@ public final class ReplicaCluster implements AutoCloseable {
   private final Map<String, UnaryOperator<RaftReplicaOptions>> settings = new LinkedHashMap<>();
   public final Map<String, Throwable> fatal = new ConcurrentHashMap<>();
   private long sequence;
+  private long memberChanges;
 
   public ReplicaCluster(Path folder, int size) throws IOException {
     this(folder, size, TIMING);
@@ -268,6 +270,18 @@ public final class ReplicaCluster implements AutoCloseable {
         });
   }
 
+  /** Makes an operator's change of the members, once no earlier change is in its way. */
+  void changeMembers(LogCommand change) {
+    joinUntil(
+        () ->
+            leader()
+                        .membership()
+                        .change(new CommandOrigin(77, ++memberChanges), change, false)
+                        .get(DEADLINE_SECONDS, SECONDS)
+                    instanceof ProposalOutcome.Applied applied
+                && applied.reply() instanceof Reply.Done);
+  }
+
   MemberStage phase(String node) throws Exception {
     return leader().membership().standings().get(DEADLINE_SECONDS, SECONDS).stream()
         .filter(standing -> standing.getNode().equals(node))
@@ -382,6 +396,19 @@ public final class ReplicaCluster implements AutoCloseable {
 
   public RaftReplica leader() {
     return running.get(leaderNode());
+  }
+
+  /** Transfers the leadership until the node has it. */
+  void lead(String node) {
+    until(
+        () -> {
+          RaftReplica leader = leader();
+          if (!leaderNode().equals(node)) {
+            leader.transferLeadership(Optional.of(node));
+            return false;
+          }
+          return true;
+        });
   }
 
   public static CompletableFuture<ProposalOutcome> propose(

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.SnapshotCopy;
+import io.keelmq.broker.archive.FileStore;
+import io.keelmq.broker.replica.archive.ArchiveAccess;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
 import io.keelmq.broker.replica.datadir.IdentityFile;
 import io.keelmq.broker.state.model.ConsumptionKind;
@@ -89,22 +91,40 @@ class RestoredFoldersTest {
 
       try (var restored = new SnapshotCluster(folder.resolve("new"), 1)) {
         restore(backup, restored.group);
-        restored.group.set("n1", options -> inOldGroup(options).withArchive(access));
-        RaftReplica replica = restored.group.open("n1");
-        restored.group.until(
-            () ->
-                replica
-                    .archiveStatus()
-                    .filter(
-                        its ->
-                            its.getObjects() > 0
-                                && its.getInheritedObjects() + its.getRetiredObjects() == 0)
-                    .isPresent());
+        RaftReplica replica = openUntilArchiveIsCopied(restored.group, access);
 
         assertTrue(ofSource.resolve(oldGroup).toFile().list().length > 0);
         Files.move(ofSource, folder.resolve("gone"));
         assertEquals(first, restored.bodyAt(replica, 0));
       }
+    }
+  }
+
+  @Test
+  void aGroupRecoveredFromAStandbyReadsAndCopiesTheArchiveAndDeletesNoneOfIt() throws Exception {
+    Path bucket = Files.createDirectories(folder.resolve("bucket"));
+    var store = new FileStore(bucket);
+    try (var access = SnapshotCluster.archiveIn(bucket);
+        var old = new SnapshotCluster(folder.resolve("old"), 1);
+        var recovered = new ReplicaCluster(folder.resolve("new"), 1)) {
+      old.beginWithArchivedMessages(access).awaitApplied(old.addStandby("n2", access));
+      old.group.close();
+      oldGroup = old.group.plan().brokerGroup();
+      String source = old.group.plan().clusterId() + "/" + oldGroup;
+      List<String> ofSource = store.list(source, "");
+
+      new RecoveredFolders()
+          .recover(
+              List.of(old.group.dataFolder("n2")),
+              folder.resolve("new"),
+              NEW_CLUSTER,
+              layout(members(recovered)),
+              survived -> {});
+      RaftReplica replica = openUntilArchiveIsCopied(recovered, access);
+
+      assertEquals(ofSource, store.list(source, ""));
+      Files.move(bucket.resolve(source), folder.resolve("gone"));
+      old.assertBodies(replica);
     }
   }
 
@@ -339,15 +359,34 @@ class RestoredFoldersTest {
   }
 
   private void restore(Path backup, ReplicaCluster group) throws IOException {
-    var members =
-        group.plan().members().stream()
-            .map(one -> new Member(one.node(), one.raftAddress(), one.clientAddress()))
-            .toList();
+    List<Member> members = members(group);
     new RestoredFolders()
         .restore(List.of(backup), folder.resolve("new"), NEW_CLUSTER, layout(members));
     for (Member member : members) {
       group.set(member.node(), options -> SnapshotCluster.smallSegments(inOldGroup(options)));
     }
+  }
+
+  private static List<Member> members(ReplicaCluster group) {
+    return group.plan().members().stream()
+        .map(one -> new Member(one.node(), one.raftAddress(), one.clientAddress()))
+        .toList();
+  }
+
+  private RaftReplica openUntilArchiveIsCopied(ReplicaCluster group, ArchiveAccess access)
+      throws Exception {
+    group.set("n1", options -> inOldGroup(options).withArchive(access));
+    RaftReplica replica = group.open("n1");
+    group.until(
+        () ->
+            replica
+                .archiveStatus()
+                .filter(
+                    its ->
+                        its.getObjects() > 0
+                            && its.getInheritedObjects() + its.getRetiredObjects() == 0)
+                .isPresent());
+    return replica;
   }
 
   /** Options that keep the name of the old group. */

@@ -16,9 +16,11 @@ import io.keelmq.broker.replica.archive.ArchiveAccess;
 import io.keelmq.broker.replica.retention.RetentionPolicy;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.raftlog.SegmentedLogOptions.Sync;
 import io.keelmq.server.Scheduler;
 import io.keelmq.testing.Progress;
+import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.RaiseFeatureLevel;
 import java.io.IOException;
@@ -99,6 +101,11 @@ public final class SnapshotCluster implements AutoCloseable {
       group.apply(
           Commands.of(RaiseFeatureLevel.newBuilder().setLevel(level).setSoftwareVersion("test")));
     }
+    return archiveMore();
+  }
+
+  /** Sends messages, and returns when the logs of all running replicas lack the first of them. */
+  SnapshotCluster archiveMore() throws Exception {
     long first = group.leader().state().applied().index();
     send(60);
     for (RaftReplica replica : group.replicas()) {
@@ -107,6 +114,19 @@ public final class SnapshotCluster implements AutoCloseable {
       group.until(() -> replica.status().logFirstIndex() > first + 20);
     }
     return this;
+  }
+
+  /** Returns when the new standby has freed a segment of messages that it got from the leader. */
+  RaftReplica addStandby(String node, ArchiveAccess access) throws Exception {
+    var member = group.newNode(node);
+    group.set(node, options -> smallSegments(options).withArchive(access));
+    RaftReplica standby = group.open(node);
+    group.changeMembers(
+        TestCommands.announceReplica(node, member.raftAddress(), member.clientAddress(), true));
+    group.joinUntil(() -> group.phase(node) == MemberStage.CATCHING_UP);
+    awaitApplied(standby);
+    archiveMore();
+    return standby;
   }
 
   /** Sends {@code count} more messages, each in its own entry. */

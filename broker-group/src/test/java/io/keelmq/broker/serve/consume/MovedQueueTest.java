@@ -18,7 +18,6 @@ import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.v1.AddBrokerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
-import io.keelmq.v1.ConsumeResponse;
 import io.keelmq.v1.Delivery;
 import io.keelmq.v1.ExplainMessageRequest;
 import io.keelmq.v1.InspectGrpc;
@@ -189,7 +188,7 @@ class MovedQueueTest {
             + "It waits for the earlier such messages in queue 0 of broker group g0, which this queue replaced.",
         explainFirstInSecondGroup());
     earlier.ack(first);
-    Delivery next = nextDelivery(earlier);
+    Delivery next = earlier.nextDelivery();
     assertEquals(List.of("b"), bodies(next));
     assertEquals(1, cursorInSecondGroup().blocked());
     earlier.ack(next);
@@ -212,9 +211,9 @@ class MovedQueueTest {
         TestCommands.seekOffsets("billing", "t", List.of(TestCommands.queueOffset(0, 0))));
     second.apply(TestCommands.seekOffsets("billing", "t", List.of(TestCommands.queueOffset(1, 0))));
 
-    assertEquals(List.of("f"), bodies(nextDelivery(later)));
-    earlier.ack(nextDelivery(earlier));
-    assertEquals(List.of("b"), bodies(nextDelivery(later)));
+    assertEquals(List.of("f"), bodies(later.nextDelivery()));
+    earlier.ack(earlier.nextDelivery());
+    assertEquals(List.of("b"), bodies(later.nextDelivery()));
   }
 
   @Test
@@ -245,6 +244,31 @@ class MovedQueueTest {
 
     assertEquals(List.of("f1"), bodies(open("g1", "later").delivery()));
     assertEquals(1, cursorInSecondGroup().blocked());
+  }
+
+  @Test
+  void aQueueMovesWhileItsArchiveIsDownAndKeepsItsOrder() throws Exception {
+    createFifoGroup();
+    cluster.group.apply(TestCommands.subscribeGroup("billing", "t"));
+    send("stuck", "s1");
+    send("other", "o1");
+    cluster.group.archive.turnOn();
+    cluster.group.archive.goDown(Duration.ofSeconds(40));
+
+    moveToSecondGroup();
+    send("stuck", "s2");
+    send("free", "f1");
+    TestConsumer later = open("g1", "later");
+    cluster.advance(Duration.ofSeconds(20));
+
+    // Only the archived bodies name the message groups that have to wait.
+    assertEquals(0, leasedInSecondGroup());
+    assertEquals(List.of("f1"), bodies(later.nextDelivery()));
+    TestConsumer earlier = open("g0", "earlier");
+    List<Delivery> archived = earlier.deliveries(2);
+    assertEquals(List.of("s1", "o1"), bodies(archived));
+    archived.forEach(earlier::ack);
+    assertEquals(List.of("s2"), bodies(later.nextDelivery()));
   }
 
   @Test
@@ -289,14 +313,14 @@ class MovedQueueTest {
       send(messageGroup, messageGroup + "2");
     }
 
-    assertEquals(List.of("c2"), bodies(nextDelivery(inFirst)));
+    assertEquals(List.of("c2"), bodies(inFirst.nextDelivery()));
     inFirst.ack(a0);
-    Delivery a1 = nextDelivery(inSecond);
+    Delivery a1 = inSecond.nextDelivery();
     assertEquals(List.of("a1"), bodies(a1));
     inSecond.ack(b1);
-    assertEquals(List.of("b2"), bodies(nextDelivery(inFirst)));
+    assertEquals(List.of("b2"), bodies(inFirst.nextDelivery()));
     inSecond.ack(a1);
-    assertEquals(List.of("a2"), bodies(nextDelivery(inFirst)));
+    assertEquals(List.of("a2"), bodies(inFirst.nextDelivery()));
   }
 
   @Test
@@ -315,9 +339,9 @@ class MovedQueueTest {
         TestCommands.seekOffsets("billing", "t", List.of(TestCommands.queueOffset(0, 0))));
     second.apply(TestCommands.seekOffsets("billing", "t", List.of(TestCommands.queueOffset(1, 0))));
 
-    assertEquals(List.of("f1"), bodies(nextDelivery(later)));
-    earlier.ack(nextDelivery(earlier));
-    assertEquals(List.of("s2"), bodies(nextDelivery(later)));
+    assertEquals(List.of("f1"), bodies(later.nextDelivery()));
+    earlier.ack(earlier.nextDelivery());
+    assertEquals(List.of("s2"), bodies(later.nextDelivery()));
   }
 
   @Test
@@ -341,12 +365,6 @@ class MovedQueueTest {
     cluster.group.apply(
         TestCommands.createConsumerGroup(
             "billing", new ConsumerGroupSettings(ConsumptionKind.LEASE, true, 17, false)));
-  }
-
-  /** Skips receipts and other events. */
-  private static Delivery nextDelivery(TestConsumer consumer) throws Exception {
-    ConsumeResponse next = consumer.response();
-    return next.hasDelivery() ? next.getDelivery() : nextDelivery(consumer);
   }
 
   private String explainFirstInSecondGroup() {

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A model of an archive, as readers see it. A fetch takes some time, fails while the store is down,
@@ -13,7 +12,9 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SimulatedArchive {
   private static final long FETCH_MILLIS = 40;
-  private static final long CACHED_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** How long a reader keeps what it has fetched. */
+  public static final Duration CACHED = Duration.ofSeconds(2);
 
   /** Longer than any reader waits for an entry of the log. */
   private static final long DOWN_MILLIS = 12_000;
@@ -69,7 +70,7 @@ public final class SimulatedArchive {
     var read = new Read(replica, index);
     long now = world.nowNanos();
     Long arrival = fetches.get(read);
-    if (arrival != null && now <= arrival + CACHED_NANOS) {
+    if (arrival != null && now <= arrival + CACHED.toNanos()) {
       bodiesRead += now >= arrival ? 1 : 0;
       return now >= arrival;
     }

@@ -181,6 +181,12 @@ public final class TestConsumer implements ClientResponseObserver<ConsumeRequest
     return response.getDelivery();
   }
 
+  /** Skips receipts and other events. */
+  public Delivery nextDelivery() {
+    ConsumeResponse next = response();
+    return next.hasDelivery() ? next.getDelivery() : nextDelivery();
+  }
+
   public SettleReceipt receipt() {
     ConsumeResponse response = response();
     if (!response.hasReceipt()) {

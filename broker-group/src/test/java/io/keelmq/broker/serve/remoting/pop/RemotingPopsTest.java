@@ -388,6 +388,25 @@ class RemotingPopsTest {
   }
 
   @Test
+  void popsThatWaitForTheArchiveUseNoAttempt() {
+    send("a");
+    brokers.group.archive.turnOn();
+    var member = new Popper(1);
+
+    for (int failures = 0; failures < 2; failures++) {
+      brokers.group.archive.goDown(Duration.ofSeconds(40));
+      pass(10_000);
+      assertEquals(List.of(), member.pop());
+      assertEquals(List.of(), member.pop());
+
+      List<ReadMessage> popped = member.pop();
+      assertEquals(List.of("a " + failures), shown(popped));
+      assertEquals(0, member.retryLater(popped.get(0), 10_000));
+      brokers.advance(Duration.ofSeconds(3));
+    }
+  }
+
+  @Test
   void aStopEndsTheOpenPops() {
     var member = new Popper(1);
     int open = member.begin();

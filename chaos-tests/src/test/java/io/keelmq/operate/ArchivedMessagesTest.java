@@ -1,0 +1,92 @@
+package io.keelmq.operate;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.keelmq.client.KeelClient;
+import io.keelmq.client.OutgoingMessage;
+import io.keelmq.client.cli.CommandRun;
+import io.keelmq.embedded.TestCluster;
+import io.keelmq.embedded.TestClusters;
+import io.keelmq.local.OpsProbe;
+import io.keelmq.route.TopicLayout;
+import io.keelmq.testing.Progress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An operator's commands on messages that no broker has on its disk. */
+@Tag("chaos")
+@Tag("system")
+class ArchivedMessagesTest {
+  @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();
+
+  /** Brokers free disk space only when they gain 16 MiB. */
+  private static final int FILLING_MIB = 20;
+
+  /** It outlives the brokers. */
+  @TempDir static Path store;
+
+  private TestCluster cluster;
+
+  @Test
+  void areParkedResentAndMoved() {
+    var settings =
+        Map.of(
+            "archive.url", "file://" + store, "archive.after", "1s", "log.segment.bytes", "1MiB");
+    cluster = CLUSTERS.create(settings, TestClusters.PATIENT).start();
+    keelmq("topic create orders --queues 1 --type mixed");
+    keelmq("group create billing --fifo");
+    List.of("first", "parked", "waiting").forEach(this::send);
+    assertEquals(List.of("first"), receive());
+    archiveAll();
+
+    keelmq("group park billing --topic orders --queue 0 --offset 1");
+    keelmq("dlq resend billing --all --yes");
+    keelmq("cluster groups add g1 --wait 3m");
+    keelmq("topic alter orders --groups g1 --yes");
+    try (var client = KeelClient.connect(cluster.endpoints())) {
+      Progress.until(
+          () -> TopicLayout.of(client.admin().describeTopic("orders"), "g0").openQueuesOf("g1"),
+          queues -> !queues.isEmpty());
+    }
+    send("moved");
+
+    for (String body : List.of("waiting", "parked", "moved")) {
+      assertEquals(List.of(body), receive());
+    }
+  }
+
+  private void archiveAll() {
+    double sentIndex = OpsProbe.metric(cluster.leader(), "keelmq_applied_index");
+    keelmq("topic create filling --queues 1");
+    var body = new byte[1 << 20];
+    new Random(1).nextBytes(body);
+    try (var client = KeelClient.connect(cluster.endpoints());
+        var producer = client.producer().deliveryTimeout(Operator.DEADLINE).open()) {
+      for (int i = 0; i < FILLING_MIB; i++) {
+        producer.sendSync(OutgoingMessage.builder("filling").body(body).build());
+      }
+    }
+    for (var broker : cluster.brokers()) {
+      Progress.until(
+          () -> OpsProbe.metric(broker, "keelmq_log_first_index"), first -> first > sentIndex);
+    }
+  }
+
+  private void send(String body) {
+    keelmq("send --topic orders --message-group anchors " + body);
+  }
+
+  private List<String> receive() {
+    return keelmq("receive --topic orders --group billing --raw --wait 2m");
+  }
+
+  private List<String> keelmq(String line) {
+    return CommandRun.at(cluster.endpoints(), (line + " --timeout 2m").split(" ", -1)).succeeded();
+  }
+}
