@@ -2,15 +2,19 @@ package io.keelmq.operate;
 
 import static io.keelmq.operate.Operator.assertHas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonParser;
 import io.keelmq.client.KeelClient;
+import io.keelmq.client.KeelException;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.cli.CommandRun;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.local.OpsProbe;
 import io.keelmq.testing.Progress;
+import io.keelmq.v1.BrokerGroup;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -42,10 +46,7 @@ class ArchiveCommandTest {
       producer.sendSync(OutgoingMessage.builder("orders").body("two anchors").build());
     }
 
-    List<String> objects =
-        Progress.until(() -> keelmq("archive list -o json").output(), found -> !found.isEmpty());
-    String name =
-        JsonParser.parseString(objects.get(0)).getAsJsonObject().get("name").getAsString();
+    String name = firstObjectOf("g0");
     assertHas(keelmq("archive verify").succeeded().toString(), "verified 1 objects", "are sound");
     assertHas(keelmq("cluster status").succeeded().toString(), "ARCHIVE_OF");
     assertHas(keelmq("cluster status -o json").succeeded().toString(), "\"objects\":1,");
@@ -58,6 +59,45 @@ class ArchiveCommandTest {
     CommandRun failed = keelmq("archive verify -o json");
     assertEquals(1, failed.exitCode(), failed::toString);
     assertHas(failed.output().toString(), "\"sound\":false", name + " is missing");
+  }
+
+  @Test
+  void theObjectsOfARemovedBrokerGroupAreDeleted() throws Exception {
+    var settings =
+        Map.of("archive.url", "file://" + store, "archive.after", "1s", "archive.grace", "1s");
+    cluster = CLUSTERS.create(settings, TestClusters.PATIENT).start();
+    // A slow replica of the removed group may outlast this short grace time.
+    cluster.expectErrors(".*archive object .*/g1/.* is missing.*");
+    try (var client =
+            KeelClient.builder()
+                .endpoints(cluster.endpoints())
+                .callTimeout(Operator.DEADLINE)
+                .build();
+        var producer = client.producer().deliveryTimeout(Operator.DEADLINE).open()) {
+      Operator.addGroup(client.admin(), "g1", cluster.followers().get(0).id());
+      client.admin().createTopic("orders", 2);
+      for (int queue = 0; queue < 2; queue++) {
+        producer.sendSync(OutgoingMessage.builder("orders").queue(queue).body("rope").build());
+      }
+      Path kept = store.resolve(firstObjectOf("g0"));
+      File removed = store.resolve(firstObjectOf("g1")).getParent().toFile();
+
+      Progress.untilDespite(
+          KeelException.class,
+          () -> client.admin().removeBrokerGroup("g1", true),
+          BrokerGroup::getRemoved);
+
+      Progress.until(() -> List.of(removed.list()), List::isEmpty);
+      assertTrue(Files.exists(kept));
+    }
+  }
+
+  private String firstObjectOf(String group) {
+    List<String> objects =
+        Progress.until(
+            () -> keelmq("archive list -o json --group " + group).output(),
+            found -> !found.isEmpty());
+    return JsonParser.parseString(objects.get(0)).getAsJsonObject().get("name").getAsString();
   }
 
   private CommandRun keelmq(String line) {

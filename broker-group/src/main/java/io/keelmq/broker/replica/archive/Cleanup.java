@@ -103,7 +103,7 @@ final class Cleanup {
     return beganMillis.isEmpty() || group.isOlder(beganMillis.getAsLong(), rest);
   }
 
-  private boolean begin(ObjectList list) {
+  private boolean begin(ObjectList list) throws IOException {
     List<String> expired =
         list.retired().stream()
             .filter(retired -> group.isOlder(retired.sinceMillis(), grace()))
@@ -126,6 +126,8 @@ final class Cleanup {
     }
     audit = group.bodies().audit();
     beganMillis = OptionalLong.of(group.host().logTimeMillis());
+    // Last, so that a failure does not hold up this group's own cycle.
+    new RemovedGroups(group).sweep();
     return true;
   }
 

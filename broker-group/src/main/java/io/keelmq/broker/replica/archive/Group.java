@@ -2,18 +2,23 @@ package io.keelmq.broker.replica.archive;
 
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
+import io.keelmq.broker.archive.ArchiveException;
 import io.keelmq.broker.archive.ObjectStore;
 import io.keelmq.broker.replica.retention.LiveBodies;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Reply;
+import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.v1.log.ChangeArchive;
 import io.keelmq.v1.log.LogCommand;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What the parts of an {@link Archiver} share. Owned by its thread.
@@ -29,6 +34,7 @@ record Group(
     StateView state,
     LiveBodies bodies,
     Path work) {
+  private static final Logger LOG = LoggerFactory.getLogger(Group.class);
 
   /** This replica has lost its leadership, or is closing. The next leader finds what is left. */
   static final class Abandoned extends RuntimeException {
@@ -49,6 +55,26 @@ record Group(
 
   Troubles troubles() {
     return messages.troubles;
+  }
+
+  /** All names in a folder of the store. */
+  List<String> namesIn(ObjectFolder of) throws ArchiveException {
+    var names = new ArrayList<String>();
+    for (List<String> page = store().list(of.path(), "");
+        !page.isEmpty();
+        page = store().list(of.path(), page.get(page.size() - 1))) {
+      names.addAll(page);
+    }
+    return names;
+  }
+
+  void delete(List<String> names) throws ArchiveException {
+    for (String name : names) {
+      requireLeadership();
+      store().delete(name);
+      Failpoint.ARCHIVE_DELETED.hit();
+      LOG.info("deleted an object of the archive, object={}", name);
+    }
   }
 
   /** Like every deletion by age, it counts only the time that the timeline has confirmed. */

@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 public record ObjectFolder(String clusterId, String brokerGroup) {
   private static final Pattern NAME =
       Pattern.compile("/(\\d{12})-(\\d{1,18})-\\p{XDigit}{16}\\.keel[^/]*$");
+  private static final Pattern MARKER = Pattern.compile("/removed-(\\d{1,18})[^/]*$");
 
   String path() {
     return clusterId + "/" + brokerGroup;
@@ -29,21 +30,34 @@ public record ObjectFolder(String clusterId, String brokerGroup) {
         Locale.ROOT, "%s/%012d-%d-%016x.keel", path(), version, fromIndex, attempt);
   }
 
+  /**
+   * The name that says that this folder's group was removed by this log time of the first group.
+   */
+  String markerName(long logMillis) {
+    return path() + "/removed-" + logMillis;
+  }
+
   boolean owns(ArchivedObject object) {
     return object.getName().startsWith(path() + "/");
   }
 
   /** Empty for a name that no broker has made. */
   static Optional<Long> versionOf(String name) {
-    return number(name, 1);
+    return number(NAME, name, 1);
   }
 
   static Optional<Long> fromIndexOf(String name) {
-    return number(name, 2);
+    return number(NAME, name, 2);
   }
 
-  private static Optional<Long> number(String name, int position) {
-    return NAME.matcher(name)
+  /** Empty unless it is a {@link #markerName}. */
+  static Optional<Long> markedMillisOf(String name) {
+    return number(MARKER, name, 1);
+  }
+
+  private static Optional<Long> number(Pattern pattern, String name, int position) {
+    return pattern
+        .matcher(name)
         .results()
         .findFirst()
         .map(parts -> Long.valueOf(parts.group(position)));

@@ -2,12 +2,9 @@ package io.keelmq.broker.replica.archive;
 
 import io.keelmq.broker.archive.ArchiveException;
 import io.keelmq.broker.state.rows.ArchiveRows.Retired;
-import io.keelmq.failpoint.Failpoint;
 import io.keelmq.v1.log.ChangeArchive;
 import java.util.HashSet;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Deletes the objects in the group's folder that are not in its rows, and never will be: forgotten
@@ -17,8 +14,6 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by the archiver's thread.
  */
 final class Sweep {
-  private static final Logger LOG = LoggerFactory.getLogger(Sweep.class);
-
   private final Group group;
 
   private boolean isRequested = true;
@@ -46,22 +41,15 @@ final class Sweep {
     var known = new HashSet<String>();
     list.objects().forEach(object -> known.add(object.getName()));
     list.retired().stream().map(Retired::name).forEach(known::add);
-    boolean isUndecided = false;
-    String folder = group.folder().path();
-    for (List<String> page = group.store().list(folder, "");
-        !page.isEmpty();
-        page = group.store().list(folder, page.get(page.size() - 1))) {
-      for (String name : page) {
-        long version = ObjectFolder.versionOf(name).orElse(Long.MAX_VALUE);
-        isUndecided |= version == list.version();
-        if (version < list.version() && !known.contains(name)) {
-          group.requireLeadership();
-          group.store().delete(name);
-          Failpoint.ARCHIVE_DELETED.hit();
-          LOG.info("deleted an object of the archive, object={}", name);
-        }
-      }
-    }
-    return isUndecided;
+    List<String> names = group.namesIn(group.folder());
+    group.delete(
+        names.stream()
+            .filter(name -> versionOf(name) < list.version() && !known.contains(name))
+            .toList());
+    return names.stream().anyMatch(name -> versionOf(name) == list.version());
+  }
+
+  private static long versionOf(String name) {
+    return ObjectFolder.versionOf(name).orElse(Long.MAX_VALUE);
   }
 }
