@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica.archive;
 
-import static java.util.function.Predicate.not;
 
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
@@ -10,7 +9,6 @@ import io.keelmq.broker.replica.archive.Troubles.Work;
 import io.keelmq.broker.replica.retention.LiveBodies;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Feature;
-import io.keelmq.broker.state.rows.ArchiveRows.Retired;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.v1.ArchiveStatus;
 import io.keelmq.v1.VerifyArchiveRequest;
@@ -114,14 +112,7 @@ public final class Archiver {
     if (archiver.isEmpty() && list.objects().isEmpty()) {
       return Optional.empty();
     }
-    var status =
-        ArchiveStatus.newBuilder()
-            .setObjects(list.objects().size())
-            .setStoredBytes(list.objects().stream().mapToLong(ArchivedObject::getStoredBytes).sum())
-            .setBodyBytes(list.objects().stream().mapToLong(ArchivedObject::getBodyBytes).sum())
-            .setRetiredObjects(list.retired().size())
-            .setRetiredBytes(list.retired().stream().mapToLong(Retired::storedBytes).sum())
-            .setEndIndex(list.endIndex());
+    ArchiveStatus.Builder status = list.totals().toBuilder();
     archiver.ifPresentOrElse(
         its -> its.report(list, status), () -> status.setLastError(ArchivedLog.NO_URL));
     return Optional.of(status.build());
@@ -162,7 +153,7 @@ public final class Archiver {
     DueSegments.Due now = due;
     status
         .setUrl(group.access().options.url())
-        .setInheritedObjects(list.objects().stream().filter(not(group.folder()::owns)).count())
+        .setInheritedObjects(list.objectsOutside(group.folder()))
         .setLagBytes(now.bytes())
         .setLagMillis(now.lagMillis());
     group.troubles().report(status);

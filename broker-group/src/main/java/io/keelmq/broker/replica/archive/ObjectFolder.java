@@ -38,7 +38,11 @@ public record ObjectFolder(String clusterId, String brokerGroup) {
   }
 
   boolean owns(ArchivedObject object) {
-    return object.getName().startsWith(path() + "/");
+    return pathOf(object).equals(path());
+  }
+
+  static String pathOf(ArchivedObject object) {
+    return object.getName().substring(0, Math.max(0, object.getName().lastIndexOf('/')));
   }
 
   /** Empty for a name that no broker has made. */
