@@ -55,4 +55,12 @@ public interface MessageLog {
   default Optional<String> archiveFailure(long index) {
     return Optional.empty();
   }
+
+  /**
+   * Why no fetch can get an archived run until an operator acts. Empty while a fetch is under way,
+   * or the store is unavailable.
+   */
+  default Optional<String> archiveDamage(StoredRun run) {
+    return Optional.empty();
+  }
 }

@@ -38,8 +38,8 @@ public final class Reader implements AutoCloseable, Iterable<ReadMessage> {
    * @return empty if none arrived in time, and at once when {@link #atEnd}
    * @throws MessagesTrimmed once for each range that retention removed, unless a listener is set;
    *     poll again to continue after it
-   * @throws RequestRejected the topic was deleted, or an offset is beyond the end; the reader has
-   *     ended
+   * @throws RequestRejected the topic was deleted, an offset is beyond the end, or the next message
+   *     is in a damaged or missing object of the archive; the reader has ended
    * @throws Unavailable no replica has served it for 30 s; it keeps trying, and so can the caller
    * @throws ClientClosed the reader was closed
    */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -19,6 +20,7 @@ import io.keelmq.broker.archive.ObjectStore;
 import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.Reader;
+import io.keelmq.client.RequestRejected;
 import io.keelmq.client.StartAt;
 import io.keelmq.client.cli.CommandRun;
 import io.keelmq.local.Distribution;
@@ -38,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.DoublePredicate;
 import org.junit.jupiter.api.function.Executable;
 
@@ -175,21 +178,31 @@ final class SeaweedRun {
 
     put(name, new byte[good.length]);
     try (var replay = new Replay("damage")) {
-      replay.readUntil(() -> anyBrokerHas("keelmq_archive_damaged_objects"));
-      awaitFinding("ARCHIVE_DAMAGED");
-      assertVerifyReports(name + " is damaged");
-      store.delete(name);
-      assertVerifyReports(name + " is missing");
-      replay.poll();
+      String failure = replay.readToTheEnd().orElseThrow();
+      assertTrue(failure.contains(name + " is damaged"), failure);
       assertTrue(replay.next < FIRST_MESSAGES, "the reader has passed the damaged object");
-
-      put(name, good);
-      replay.readUntil(() -> replay.next == sent);
     }
+    awaitFinding("ARCHIVE_DAMAGED");
+    assertVerifyReports(name + " is damaged");
+    store.delete(name);
+    assertVerifyReports(name + " is missing");
+    CommandRun read = keelmq("read", "--topic", "damage");
+    assertNotEquals(0, read.exitCode());
+    assertTrue(read.toString().contains("because archive object " + name), read::toString);
+
+    put(name, good);
+    // A broker remembers a failed fetch for a second.
+    Progress.until(() -> failureOfReading("damage"), Optional::isEmpty);
     for (Node broker : cluster.brokers()) {
       keelmq("archive", "verify", "--node", broker.id()).succeeded();
     }
     assertFalse(anyBrokerHas("keelmq_archive_damaged_objects"));
+  }
+
+  private Optional<String> failureOfReading(String topic) {
+    try (var replay = new Replay(topic)) {
+      return replay.readToTheEnd();
+    }
   }
 
   private void sendToEach(int count) {
@@ -285,7 +298,23 @@ final class SeaweedRun {
           () -> "offset " + next);
     }
 
-    void poll() {
+    /** Returns the error that has ended the reader earlier, if there is one. */
+    Optional<String> readToTheEnd() {
+      var failure = new AtomicReference<String>();
+      Progress.untilTrue(
+          () -> {
+            try {
+              poll();
+            } catch (RequestRejected e) {
+              failure.set(e.getMessage());
+            }
+            return next == sent || failure.get() != null;
+          },
+          () -> "offset " + next);
+      return Optional.ofNullable(failure.get());
+    }
+
+    private void poll() {
       for (ReadMessage message : reader.poll(Duration.ofMillis(100))) {
         assertEquals(next, message.offset());
         assertEquals(body(next++), UTF_8.decode(message.body()).toString());

@@ -79,6 +79,31 @@ public final class ArchivedLog implements MessageLog {
         : list().objectOf(index).flatMap(troubles::readFailure);
   }
 
+  /**
+   * A check must have confirmed the damage, because a store can err for a moment. The read must
+   * fail too, because the object may be partly sound, or restored since.
+   */
+  @Override
+  public Optional<String> archiveDamage(StoredRun run) {
+    if (!isArchived(run.logIndex())) {
+      return Optional.empty();
+    }
+    if (access.isEmpty()) {
+      return Optional.of(NO_URL);
+    }
+    try {
+      list()
+          .objectOf(run.logIndex())
+          .filter(troubles::mayBeDamaged)
+          .ifPresent(object -> read(object, run).getNow(null));
+      return Optional.empty();
+    } catch (CompletionException e) {
+      return Optional.of(ArchiveException.of(e))
+          .filter(failure -> failure.kind() != ArchiveException.Kind.UNAVAILABLE)
+          .map(ArchiveException::getMessage);
+    }
+  }
+
   /** The objects, as far as this replica has applied the log. */
   ObjectList list() {
     ObjectList last = known;

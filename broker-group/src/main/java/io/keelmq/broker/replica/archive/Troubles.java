@@ -18,7 +18,7 @@ final class Troubles {
   private static final Logger LOG = LoggerFactory.getLogger(Troubles.class);
 
   /** Of each kind of object. Further ones are found again when there is space. */
-  private static final int MAX_OBJECTS = 100;
+  static final int MAX_OBJECTS = 100;
 
   /** A use of the store. Each can fail while the others work. */
   enum Work {
@@ -83,12 +83,17 @@ final class Troubles {
       damaged.remove(object);
       failedReads.remove(object);
     } else if (damaged.size() < MAX_OBJECTS && damaged.put(object, problem.get()) == null) {
-      LOG.error("{}. Readers wait for its messages: restore it, or purge them", problem.get());
+      LOG.error("{}. Its messages cannot be read: restore it, or purge them", problem.get());
     }
   }
 
   synchronized List<ArchivedObject> damaged() {
     return List.copyOf(damaged.keySet());
+  }
+
+  /** Whether a check has found it damaged, or so many others that it gets no check. */
+  synchronized boolean mayBeDamaged(ArchivedObject object) {
+    return damaged.containsKey(object) || damaged.size() == MAX_OBJECTS;
   }
 
   /** Forgets the objects that are retired. */

@@ -452,7 +452,14 @@ public final class ReadStream implements UnreadBytes.Reader {
 
   private void entryIsMissing(ReadCursor cursor, StoredRun run) {
     cursor.runs.clear();
-    if (context.replica().log().isArchived(run.logIndex())) {
+    Optional<String> damage = context.replica().log().archiveDamage(run);
+    if (damage.isPresent()) {
+      refuse(
+          new RpcError(
+              Code.PRECONDITION_FAILED,
+              "offset %d of queue %d of topic %s cannot be read, because %s. Run `keelmq doctor`"
+                  .formatted(cursor.next, cursor.queue(), request.getTopic(), damage.get())));
+    } else if (context.replica().log().isArchived(run.logIndex())) {
       // Below the limit, which must leave attempts for a run that is trimmed meanwhile.
       cursor.tries = Math.min(MAX_ENTRY_TRIES / 2, cursor.tries + 1);
       wakeLater(cursor, ArchiveWait.pauseMillis(cursor.tries));

@@ -21,6 +21,7 @@ import io.keelmq.broker.state.store.RowObserver;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.v1.VerifyArchiveRequest;
 import io.keelmq.v1.VerifyArchiveResponse;
+import io.keelmq.v1.log.ArchivedObject;
 import io.keelmq.v1.log.ChangeArchive;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -143,14 +144,49 @@ class ArchiverTest {
 
     assertEquals(List.of(first()), group.unreadable());
     assertEquals(Optional.empty(), group.messages.stored(first()));
+    assertEquals(Optional.empty(), group.messages.archiveDamage(first()));
     rounds(1);
 
     assertTrue(group.messages.archiveFailure(first().logIndex()).orElseThrow().contains("missing"));
     assertEquals(1, group.status().getDamagedCount());
+    assertTrue(group.messages.archiveDamage(first()).orElseThrow().contains("missing"));
     assertTrue(verify().getObjects(0).getProblem().contains("missing"));
     Files.move(folder.resolve("elsewhere"), object);
     assertEquals("", verify().getObjects(0).getProblem());
     assertEquals(0, group.status().getDamagedCount());
+  }
+
+  @Test
+  void aRestoredObjectServesReadersBeforeItIsCheckedAgain() throws Exception {
+    group.send("t", 0, 100);
+    group.settle();
+    Path object = group.bucket.resolve(group.namesInRows().iterator().next());
+    byte[] good = SnapshotCluster.damage(object);
+
+    assertTrue(verify().getObjects(0).getProblem().contains("damaged"));
+    assertTrue(group.messages.archiveDamage(first()).orElseThrow().contains("damaged"));
+
+    Files.write(object, good);
+    group.pass(SECOND);
+    assertEquals(1, group.status().getDamagedCount());
+    assertEquals(Optional.empty(), group.messages.archiveDamage(first()));
+  }
+
+  @Test
+  void aReaderLearnsOfDamageThatDoesNotFitIntoTheReportButNotOfAnOutage() throws IOException {
+    group.send("t", 0, 100);
+    group.settle();
+    for (int other = 0; other < Troubles.MAX_OBJECTS; other++) {
+      var object = ArchivedObject.newBuilder().setFromIndex(other).build();
+      group.messages.troubles.checked(object, Optional.of("another object is missing"));
+    }
+    PathUtils.cleanDirectory(group.bucket);
+
+    assertTrue(group.messages.archiveDamage(first()).orElseThrow().contains("missing"));
+
+    group.interference = failing("get");
+    group.pass(SECOND);
+    assertEquals(Optional.empty(), group.messages.archiveDamage(first()));
   }
 
   @Test
@@ -162,6 +198,7 @@ class ArchiverTest {
     assertEquals(Optional.empty(), group.messages.stored(first()));
 
     assertEquals("the archive is unavailable: get", group.status().getLastError());
+    assertEquals(Optional.empty(), group.messages.archiveDamage(first()));
     assertThrows(ReplicaControl.Refused.class, this::verify);
     group.interference = ArchivedGroup.Interference.NONE;
     rounds(1);
@@ -307,6 +344,7 @@ class ArchiverTest {
 
     assertEquals(Optional.empty(), without.stored(first()));
     assertEquals(Optional.of(ArchivedLog.NO_URL), without.archiveFailure(first().logIndex()));
+    assertEquals(Optional.of(ArchivedLog.NO_URL), without.archiveDamage(first()));
     assertEquals(
         ArchivedLog.NO_URL,
         Archiver.status(without, Optional.empty()).orElseThrow().getLastError());

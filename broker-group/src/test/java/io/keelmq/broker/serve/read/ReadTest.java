@@ -221,6 +221,28 @@ class ReadTest {
   }
 
   @Test
+  void endsWithTheCauseAtAMessageThatTheArchiveHasLost() throws Exception {
+    for (String body : List.of("sound", "lost", "recent")) {
+      publish(run("t", 0, body));
+    }
+    var state = cluster.context(0).replica().state();
+    long topicId = state.topic("t").orElseThrow().id();
+    cluster.group.archive.turnOn();
+    cluster.group.archive.lose(state.runs(topicId, 0, 1, 1).get(0).logIndex());
+
+    var reader = open(1, read(0, offset(0)));
+
+    assertTrue(reader.response().hasOpened());
+    assertEquals(1, reader.response().getBatch().getCount());
+    var error = reader.error();
+    assertEquals(Code.PRECONDITION_FAILED, error.getCode());
+    assertEquals(
+        "offset 1 of queue 0 of topic t cannot be read, because the object is missing."
+            + " Run `keelmq doctor`",
+        error.getMessage());
+  }
+
+  @Test
   void givesUpOnAnEntryThatNeverComes() throws Exception {
     publish(run("t", 0, "a"));
     cluster.group.hideEntries(true);

@@ -97,6 +97,11 @@ public final class ScriptedReplica implements Replica, ReplicaControl {
       public Optional<String> archiveFailure(long index) {
         return replica.log().archiveFailure(index);
       }
+
+      @Override
+      public Optional<String> archiveDamage(StoredRun run) {
+        return replica.log().archiveDamage(run);
+      }
     };
   }
 

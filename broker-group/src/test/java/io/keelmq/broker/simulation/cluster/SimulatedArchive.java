@@ -28,6 +28,7 @@ public final class SimulatedArchive {
 
   private long endIndex;
   private long downUntilNanos;
+  private long lostIndex = -1;
   private long bodiesRead;
 
   SimulatedArchive(World world) {
@@ -53,6 +54,11 @@ public final class SimulatedArchive {
     downUntilNanos = world.nowNanos() + time.toNanos();
   }
 
+  /** The object with this entry is gone. */
+  public void lose(long index) {
+    lostIndex = index;
+  }
+
   public long bodiesRead() {
     return bodiesRead;
   }
@@ -65,6 +71,10 @@ public final class SimulatedArchive {
     return world.nowNanos() < downUntilNanos ? Optional.of("the store is down") : Optional.empty();
   }
 
+  Optional<String> damage(long index) {
+    return index == lostIndex ? Optional.of("the object is missing") : Optional.empty();
+  }
+
   /** Begins a fetch if the entry is not cached. */
   boolean hasFetched(String replica, long index) {
     var read = new Read(replica, index);
@@ -74,7 +84,7 @@ public final class SimulatedArchive {
       bodiesRead += now >= arrival ? 1 : 0;
       return now >= arrival;
     }
-    if (failure().isEmpty()) {
+    if (failure().isEmpty() && index != lostIndex) {
       fetches.put(read, now + 1 + world.upToMillis(FETCH_MILLIS));
     }
     return false;

@@ -320,6 +320,11 @@ final class SimulatedReplica implements Replica {
       public Optional<String> archiveFailure(long index) {
         return archive.failure().filter(any -> isArchived(index));
       }
+
+      @Override
+      public Optional<String> archiveDamage(StoredRun run) {
+        return archive.damage(run.logIndex()).filter(any -> isArchived(run.logIndex()));
+      }
     };
   }
 

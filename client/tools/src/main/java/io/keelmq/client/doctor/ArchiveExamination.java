@@ -63,7 +63,7 @@ public final class ArchiveExamination {
                 Finding.critical(
                     Kind.ARCHIVE_DAMAGED,
                     group.route().getBrokerGroup(),
-                    "cannot read %d of its archived objects, so their readers wait: %s"
+                    "cannot read %d of its archived objects, so consumers wait and readers fail: %s"
                         .formatted(problems.size(), first.getValue()),
                     "restore the objects in the store, and run `keelmq archive verify`"));
   }
