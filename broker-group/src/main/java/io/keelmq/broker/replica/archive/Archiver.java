@@ -1,6 +1,5 @@
 package io.keelmq.broker.replica.archive;
 
-
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Refused;
@@ -35,8 +34,8 @@ import org.slf4j.LoggerFactory;
 public final class Archiver {
   private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
 
-  /** The pause after a failure doubles from one round to this many. */
-  private static final int MAX_PAUSE_ROUNDS = 16;
+  /** The pause after a failure doubles from one step to this many. */
+  private static final int MAX_PAUSE_STEPS = 16;
 
   private static final int MAX_LISTED = 1_000;
 
@@ -66,7 +65,7 @@ public final class Archiver {
 
   private volatile DueSegments.Due due = DueSegments.Due.NOTHING;
 
-  private long round;
+  private long steps;
   private boolean hasMore;
 
   /**
@@ -97,10 +96,12 @@ public final class Archiver {
 
   /** Does the work that is due. Called about once a round, by one thread at a time. */
   public void run() {
-    if (round++ == 0) {
+    if (steps == 0) {
       attempt(Work.UPLOAD, this::deleteTemporaryFiles);
     }
     do {
+      // A backlog can keep this loop running for days, and pauses must end meanwhile.
+      steps++;
       hasMore = false;
       step();
     } while (hasMore && group.host().leads());
@@ -200,19 +201,22 @@ public final class Archiver {
   }
 
   private void attempt(Work work, Task task) {
-    if (round < pausedUntil.getOrDefault(work, 0L)) {
+    if (steps < pausedUntil.getOrDefault(work, 0L)) {
       return;
     }
     try {
       task.run();
       failures.remove(work);
       group.troubles().succeeded(work);
-    } catch (Group.Abandoned | LiveBodies.NotCounted e) {
+    } catch (LiveBodies.NotCounted e) {
+      // This repeats until all rows are counted, so the sweep is left to the next cycle.
+      LOG.debug("work on the archive waits: {}", e.getMessage());
+    } catch (Group.Abandoned e) {
       LOG.debug("work on the archive has ended early: {}", e.getMessage());
       sweep.request();
     } catch (IOException e) {
-      int pause = failures.merge(work, 1, (last, one) -> Math.min(MAX_PAUSE_ROUNDS, 2 * last));
-      pausedUntil.put(work, round + pause);
+      int pause = failures.merge(work, 1, (last, one) -> Math.min(MAX_PAUSE_STEPS, 2 * last));
+      pausedUntil.put(work, steps + pause);
       sweep.request();
       group.troubles().failed(work, e instanceof ArchiveException ? e.getMessage() : e.toString());
     }

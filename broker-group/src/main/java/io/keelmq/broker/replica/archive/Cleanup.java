@@ -110,7 +110,6 @@ final class Cleanup {
             .map(Retired::name)
             .limit(Limits.MAX_CHANGED_OBJECTS)
             .toList();
-    sweep.request();
     if (!expired.isEmpty()) {
       group.change(list, ChangeArchive.newBuilder().addAllForget(expired));
       Failpoint.ARCHIVE_FORGOTTEN.hit();
@@ -126,6 +125,7 @@ final class Cleanup {
     }
     audit = group.bodies().audit();
     beganMillis = OptionalLong.of(group.host().logTimeMillis());
+    sweep.request();
     // Last, so that a failure does not hold up this group's own cycle.
     new RemovedGroups(group).sweep();
     return true;

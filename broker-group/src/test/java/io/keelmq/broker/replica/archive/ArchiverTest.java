@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.commons.io.file.PathUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -86,6 +87,42 @@ class ArchiverTest {
     group.interference = ArchivedGroup.Interference.NONE;
     group.settle();
     assertEquals(0, group.status().getLagBytes());
+    assertEquals("", group.status().getLastError());
+  }
+
+  @Test
+  void aPauseAfterAFailureEndsWhileABacklogIsUploaded() {
+    sendMany(0);
+    sendMany(1);
+    group.pass(AFTER);
+    var failures = new AtomicInteger();
+    group.interference =
+        (step, effect) -> {
+          // The first read after a commit is the check that lets the replica delete its segment.
+          if (step.equals("get") && !group.namesInRows().isEmpty() && failures.getAndSet(1) == 0) {
+            throw new IOException(step);
+          }
+          effect.run();
+        };
+
+    group.archiver.run();
+
+    assertEquals(1, failures.get());
+    assertTrue(group.status().getObjects() > 2);
+    assertEquals(group.status().getEndIndex(), group.archiver.checkedIndex());
+  }
+
+  @Test
+  void theStoreIsNotListedInEachRoundWhileTheRowsAreCounted() {
+    group.send("t", 0, 100);
+    group.settle();
+    group.pass(GRACE);
+    var unused = group.bodies().distrust("a test counts the rows again");
+    group.interference = failing("list");
+
+    group.archiver.run();
+    group.archiver.run();
+
     assertEquals("", group.status().getLastError());
   }
 
