@@ -15,6 +15,7 @@ import io.keelmq.broker.replica.membership.Roster;
 import io.keelmq.broker.replica.membership.TransferTargets;
 import io.keelmq.broker.replica.membership.Transfers;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -102,7 +103,10 @@ final class BrokerGroupView {
    * @param later runs a task on the replica's timer, unless the replica is closing
    */
   MembershipInbox changes(
-      Consumer<Proposal> proposer, LongSupplier committedIndex, Executor later) {
+      Consumer<Proposal> proposer,
+      LongSupplier committedIndex,
+      Supplier<CompletableFuture<?>> freshSnapshot,
+      Executor later) {
     var levels =
         new LevelDriver(
             options.version(),
@@ -123,6 +127,7 @@ final class BrokerGroupView {
             leadership::current,
             proposer,
             committedIndex,
+            freshSnapshot,
             levels,
             later,
             options.timing(),

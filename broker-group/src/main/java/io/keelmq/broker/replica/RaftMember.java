@@ -155,7 +155,12 @@ final class RaftMember {
             options.nanos());
     this.watchdog = new Watchdog(options.nanos(), new Remedies());
     this.transfers = group.transfers(view);
-    this.members = group.changes(commands.proposer::propose, this::committedIndex, this::later);
+    this.members =
+        group.changes(
+            commands.proposer::propose,
+            this::committedIndex,
+            snapshots.trigger::refresh,
+            this::later);
     RaftOptionsFactory.registerThreadPool(
         options.brokerGroup(), options.name(), options.scheduler());
     this.election =

@@ -87,6 +87,31 @@ class SnapshotInstallTest {
   }
 
   @Test
+  void aRebuiltReplicaCopiesRecentRowsInsteadOfApplyingTheirEntries() throws Exception {
+    try (var cluster = new SnapshotCluster(folder, 3)) {
+      var policy = new SnapshotPolicy(1L << 30, Duration.ofDays(1), 1 << 10);
+      for (var member : cluster.group.plan().members()) {
+        cluster.group.set(
+            member.node(), options -> SnapshotCluster.smallSegments(options).withSnapshots(policy));
+      }
+      cluster.begin().send(10);
+      for (RaftReplica replica : cluster.group.replicas()) {
+        cluster.awaitApplied(replica);
+        cluster.snapshotTwice(replica);
+      }
+      cluster.send(40);
+      long sent = cluster.group.leader().state().applied().index();
+      String wiped = cluster.followers().get(0);
+
+      RaftReplica rebuilt = cluster.group.wipe(wiped);
+      cluster.group.joinUntilVoter(wiped);
+
+      cluster.assertAllEqual();
+      assertTrue(rebuilt.snapshotStatus().index() >= sent, rebuilt.snapshotStatus()::toString);
+    }
+  }
+
+  @Test
   void deletesAnInstalledSnapshotAfterTheNextOne() throws Exception {
     try (var cluster = new SnapshotCluster(folder, 3).begin()) {
       String away = leaveBehind(cluster, 10);

@@ -64,6 +64,7 @@ public final class MembershipDriver {
   private final Supplier<Leadership> leadership;
   private final Consumer<Proposal> proposer;
   private final LongSupplier committedIndex;
+  private final Supplier<CompletableFuture<?>> freshSnapshot;
   private final LevelDriver levels;
   private final Executor timer;
   private final int answeringPolls;
@@ -87,6 +88,7 @@ public final class MembershipDriver {
       Supplier<Leadership> leadership,
       Consumer<Proposal> proposer,
       LongSupplier committedIndex,
+      Supplier<CompletableFuture<?>> freshSnapshot,
       LevelDriver levels,
       Executor timer,
       Timing timing,
@@ -99,6 +101,7 @@ public final class MembershipDriver {
     this.leadership = leadership;
     this.proposer = proposer;
     this.committedIndex = committedIndex;
+    this.freshSnapshot = freshSnapshot;
     this.levels = levels;
     this.timer = timer;
     this.answeringPolls = (int) timing.electionTimeout().dividedBy(timing.round()) + FURTHER_POLLS;
@@ -402,6 +405,30 @@ public final class MembershipDriver {
     } else {
       LOG.info("members change, step={}", step);
     }
+    if (step instanceof Step.AddLearner) {
+      afterSnapshot(() -> begin(step, raft));
+    } else {
+      begin(step, raft);
+    }
+  }
+
+  /** If the snapshot fails, the learner copies the previous one. */
+  private void afterSnapshot(Runnable next) {
+    long plannedIn = term;
+    freshSnapshot
+        .get()
+        .whenCompleteAsync(
+            (taken, failure) -> {
+              if (leadership.get().term() == plannedIn) {
+                next.run();
+              } else {
+                busy = false;
+              }
+            },
+            timer);
+  }
+
+  private void begin(Step step, RaftGroup raft) {
     try {
       if (step instanceof Step.AddLearner add) {
         node.get().addLearners(List.of(add.learner()), status -> ended(step, status));

@@ -217,6 +217,15 @@ public final class SnapshotTrigger {
     return done;
   }
 
+  /**
+   * Takes a snapshot for a replica that is about to copy it, unless little was appended since the
+   * last one. Copying rows is several times as fast as applying their entries. Fails like {@link
+   * #now}.
+   */
+  public CompletableFuture<?> refresh() {
+    return grownBytes() >= policy.agedBytes() ? now() : CompletableFuture.completedFuture(null);
+  }
+
   private void ask(Consumer<Optional<Refused>> done) {
     awaitRaftsCount();
     Optional<Refused> refusal = refusal();

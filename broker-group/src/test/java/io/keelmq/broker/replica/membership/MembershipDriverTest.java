@@ -53,6 +53,7 @@ class MembershipDriverTest {
   private final List<LogCommand> proposed = new ArrayList<>();
   private final List<List<PeerId>> changes = new ArrayList<>();
   private final List<Closure> open = new ArrayList<>();
+  private CompletableFuture<?> snapshot = CompletableFuture.completedFuture(null);
   private final StateView state = groupThatN2Joins();
   private final MembershipDriver driver = driver(state, Timing.DEFAULT);
 
@@ -79,6 +80,19 @@ class MembershipDriverTest {
     assertTrue(
         proposed.stream().noneMatch(LogCommand::hasAdvanceTime),
         () -> "with nothing to wait for: " + proposed);
+  }
+
+  @Test
+  void addsALearnerWhenItsSnapshotHasEndedEvenByAFailure() {
+    snapshot = new CompletableFuture<>();
+    driver.poll();
+    driver.arrive(arrival(), new CompletableFuture<>());
+    driver.poll();
+    assertEquals(List.of(), learners);
+
+    snapshot.completeExceptionally(new IllegalStateException("the disk is full"));
+
+    assertEquals(List.of(ReplicaIdentity.peerId(joining())), learners);
   }
 
   @ParameterizedTest
@@ -195,6 +209,7 @@ class MembershipDriverTest {
         () -> leads,
         proposal -> proposed.add(proposal.command()),
         () -> 50,
+        () -> snapshot,
         levels,
         Runnable::run,
         timing,
