@@ -487,6 +487,10 @@ final class HostedReplica {
 
   /** Closes the group because its process ends, or because it could not be opened. */
   void close() {
+    if (removed) {
+      // If the broker stops during the removal, its thread waits here for the other one.
+      messageState.exit(0, "it was removed from the cluster");
+    }
     messageState.unwind();
     memory.end();
     process.metrics().remove(ownMetrics);
@@ -503,10 +507,9 @@ final class HostedReplica {
         return false;
       }
     }
-    removed = true;
     // No replica is left that could take the leadership.
     keepLeadership();
-    messageState.exit(0, "it was removed from the cluster");
+    removed = true;
     close();
     return true;
   }

@@ -208,13 +208,8 @@ public final class Shutdown {
             },
             "shutdown-" + step.name());
     thread.start();
-    try {
-      thread.join(Math.max(1, step.deadline().toMillis()));
-    } catch (InterruptedException e) {
-      // The interrupt asks the process to end, so continue with the next step.
-      log.warn("shutdown step={} abandoned: interrupted", step.name());
-      return false;
-    }
+    // After an interrupt too, the next step and the caller may rely on the end of this one.
+    Uninterruptibles.joinUninterruptibly(thread, step.deadline());
     if (thread.isAlive()) {
       var where = new Throwable("where step " + step.name() + " hangs");
       where.setStackTrace(thread.getStackTrace());

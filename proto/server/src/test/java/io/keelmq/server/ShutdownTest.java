@@ -73,6 +73,25 @@ class ShutdownTest {
   }
 
   @Test
+  void anInterruptOfTheCallerEndsNoStepEarly() {
+    Thread caller = Thread.currentThread();
+    var next = new CountDownLatch(1);
+    shutdown.step(
+        "slow",
+        LONG,
+        () -> {
+          caller.interrupt();
+          ran.add(next.await(200, TimeUnit.MILLISECONDS) ? "overtaken" : "slow");
+        });
+    shutdown.step("next", LONG, next::countDown);
+
+    shutdown.exit(0, "test");
+
+    assertTrue(Thread.interrupted());
+    assertEquals(List.of("slow"), ran);
+  }
+
+  @Test
   void unwindReportsAHangingStep() {
     var never = new CountDownLatch(1);
     shutdown.step("hangs", Duration.ofMillis(20), never::await);
