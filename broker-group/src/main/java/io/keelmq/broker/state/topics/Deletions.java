@@ -48,7 +48,10 @@ public record Deletions(
    */
   public static final long GRACE_MILLIS = 10_000;
 
-  private static final int MAX_STRETCHES = 32;
+  /** A row has more stretches only while they wait for their count. */
+  private static final int KEPT_STRETCHES = 32;
+
+  private static final int MAX_STRETCHES = 256;
 
   /** Empty unless messages were deleted while the topic had a consumer group. */
   public static Optional<Deletions> find(TableReads tables, long topicId, int queue) {
@@ -174,10 +177,11 @@ public record Deletions(
     var all = new ArrayList<>(stretches);
     if (!all.isEmpty() && all.get(all.size() - 1).cause() == deleted.cause()) {
       all.remove(all.size() - 1);
-    } else if (all.size() == MAX_STRETCHES) {
-      all.remove(0);
     }
     all.add(deleted);
+    while (all.size() > (all.get(0).toOffset() <= countedOffset ? KEPT_STRETCHES : MAX_STRETCHES)) {
+      all.remove(0);
+    }
     return new Deletions(all, nowMillis, countedOffset, countingOffset, lastGroupId);
   }
 

@@ -98,9 +98,11 @@ class LiteModelTest {
   private long endOffset;
 
   static LongStream seeds() {
-    // The fixed seed resets a group before its first client comes.
+    // The first fixed seed resets a group before its first client comes. The second one purges
+    // many ranges of expired messages at once.
     return LongStream.concat(
-        LongStream.of(Seeds.series(1, Seeds.rounds(12, 300))), LongStream.of(666565869670L));
+        LongStream.of(Seeds.series(1, Seeds.rounds(12, 300))),
+        LongStream.of(666565869670L, 126640368915L));
   }
 
   @ParameterizedTest
