@@ -50,19 +50,19 @@ class FilterModelTest {
   @MethodSource("seeds")
   void aFifoGroupKeepsItsOrderAndItsUnclaimedMessagesFromTheMomentOfAnUpgrade(long seed) {
     var happened = new HashSet<String>();
-    for (int run = 0; run < 10; run++) {
+    List<String> rare = List.of("unordered", "claimed", "overtaken");
+    for (int run = 0; run < 10 || (run < 200 && !happened.containsAll(rare)); run++) {
       var play =
           new FilterPlay(seed * 10 + run, true, Feature.QUEUE_ORDER.level() - 1, tables -> tables);
 
-      play.play(30 + 10 * run);
+      play.play(30 + 10 * (run % 10));
       play.raise();
       play.play(400);
       play.drain();
 
       happened.addAll(play.happened.keySet());
     }
-    assertTrue(
-        happened.containsAll(List.of("unordered", "claimed", "overtaken")), happened::toString);
+    assertTrue(happened.containsAll(rare), happened::toString);
   }
 
   /** A store that loses some lease rows. */
