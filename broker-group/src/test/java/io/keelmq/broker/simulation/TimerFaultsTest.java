@@ -53,7 +53,9 @@ class TimerFaultsTest {
   private List<TimerUser> users;
 
   static LongStream seeds() {
-    return LongStream.of(Seeds.series(1, Seeds.rounds(8, 200)));
+    // With the fixed seed, a commit reaches a broker that has not heard of the message's group.
+    return LongStream.concat(
+        LongStream.of(Seeds.series(1, Seeds.rounds(8, 200))), LongStream.of(126640368902L));
   }
 
   @ParameterizedTest

@@ -206,11 +206,7 @@ final class StreamsService extends StreamsGrpc.StreamsImplBase {
     start(
         caller,
         RequestChecks.held(topic, heldId)
-            .or(
-                () ->
-                    holder.isPresent()
-                        ? Optional.empty()
-                        : RpcError.badArgument("held_id " + heldId + ": there is no such group")),
+            .or(() -> holder.isPresent() ? Optional.empty() : message.map(context::noHolder)),
         () -> change.accept(holder.orElseThrow(), message.orElseThrow()));
   }
 

@@ -14,20 +14,41 @@ import io.keelmq.rocketmq.v2.EndTransactionRequest;
 import io.keelmq.rocketmq.v2.EndTransactionResponse;
 import io.keelmq.rocketmq.v2.RecallMessageRequest;
 import io.keelmq.rocketmq.v2.RecallMessageResponse;
+import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.rocketmq.v2.TransactionResolution;
 import io.keelmq.v1.Origin;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 
 /** Recalls delayed messages and ends transactions. Thread-safe. */
 record HeldHandler(ServiceContext served, ServedBrokerGroups groups, AdminChanges changes) {
 
-  /** The broker group that has the message; empty if no such group is known. */
-  private Optional<ServiceContext> holder(HeldHandle handle) {
+  /** Continues with the broker group that has the message, and with the name of its topic there. */
+  private void atHolder(
+      HeldHandle handle,
+      Resource topic,
+      Caller from,
+      UnaryCaller<?> caller,
+      BiConsumer<ServerContext, String> next) {
     String name = handle.held().group();
-    return groups.of(name.isEmpty() ? served.context().groups().first() : name, served);
+    Optional<ServiceContext> holder =
+        groups.of(name.isEmpty() ? served.context().groups().first() : name, served);
+    if (holder.isEmpty()) {
+      caller.refuse(Statuses.of(served.context().noHolder(handle.held())));
+      return;
+    }
+    holder
+        .get()
+        .topics()
+        .findOf(
+            handle.held().id(),
+            topic,
+            from,
+            found -> next.accept(holder.get().context(), found),
+            caller::refuse);
   }
 
   void recall(RecallMessageRequest request, StreamObserver<RecallMessageResponse> observer) {
@@ -38,8 +59,7 @@ record HeldHandler(ServiceContext served, ServedBrokerGroups groups, AdminChange
     Optional<Status> refusal =
         CallerChecks.clientId(from.clientId()).or(() -> ResourceChecks.topic(request.getTopic()));
     Optional<HeldHandle> handle = HeldHandle.ofRecallHandle(request.getRecallHandle());
-    Optional<ServiceContext> holder = handle.flatMap(this::holder);
-    if (refusal.isPresent() || holder.isEmpty()) {
+    if (refusal.isPresent() || handle.isEmpty()) {
       caller.refuse(
           refusal.orElseGet(
               () ->
@@ -49,15 +69,12 @@ record HeldHandler(ServiceContext served, ServedBrokerGroups groups, AdminChange
       return;
     }
     Origin origin = changes.name(origin(from, request.getRecallHandle()));
-    holder
-        .get()
-        .topics()
-        .findOf(
-            handle.get().held().id(),
-            request.getTopic(),
-            from,
-            topic -> recall(holder.get().context(), origin, topic, handle.get(), caller),
-            caller::refuse);
+    atHolder(
+        handle.get(),
+        request.getTopic(),
+        from,
+        caller,
+        (holder, topic) -> recall(holder, origin, topic, handle.get(), caller));
   }
 
   private void recall(
@@ -116,15 +133,12 @@ record HeldHandler(ServiceContext served, ServedBrokerGroups groups, AdminChange
     }
     HeldHandle handle = HeldHandle.ofTransactionId(request.getTransactionId()).orElseThrow();
     boolean commit = request.getResolution() == TransactionResolution.COMMIT;
-    ServiceContext holder = holder(handle).orElseThrow();
-    holder
-        .topics()
-        .findOf(
-            handle.held().id(),
-            request.getTopic(),
-            from,
-            topic -> end(holder.context(), topic, handle, commit, caller),
-            caller::refuse);
+    atHolder(
+        handle,
+        request.getTopic(),
+        from,
+        caller,
+        (holder, topic) -> end(holder, topic, handle, commit, caller));
   }
 
   private void end(
@@ -154,7 +168,7 @@ record HeldHandler(ServiceContext served, ServedBrokerGroups groups, AdminChange
           Code.BAD_REQUEST,
           "resolution " + request.getResolutionValue() + ": expected COMMIT or ROLLBACK");
     }
-    return HeldHandle.ofTransactionId(request.getTransactionId()).flatMap(this::holder).isPresent()
+    return HeldHandle.ofTransactionId(request.getTransactionId()).isPresent()
         ? Optional.empty()
         : Statuses.failedCheck(
             Code.INTERNAL_SERVER_ERROR,

@@ -14,6 +14,7 @@ import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
 import io.keelmq.broker.state.model.CommandOrigin;
 import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.server.WaitBudget;
@@ -102,7 +103,28 @@ public record ServerContext(
 
   /** The group that has a pending message; empty if it is not known here. */
   public Optional<ServerContext> holder(HeldName message) {
-    return groups.context(message.group().isEmpty() ? groups.first() : message.group());
+    return groups.context(groupOf(message));
+  }
+
+  /**
+   * The refusal for a message without a {@link #holder}. It is final only for a removed group,
+   * because a broker that has just started may not have heard of the others yet.
+   */
+  public RpcError noHolder(HeldName message) {
+    String name = groupOf(message);
+    return isRemoved(name)
+        ? RpcError.invalid("the broker group of the pending message " + message + " was removed")
+        : RpcError.noLeader("broker group " + name + " is not known here: try again");
+  }
+
+  private String groupOf(HeldName message) {
+    return message.group().isEmpty() ? groups.first() : message.group();
+  }
+
+  private boolean isRemoved(String name) {
+    return name.equals(HeldName.REMOVED_GROUP)
+        || (groups.hosts(this)
+            && replica.state().caching().brokerGroups().at(RemovalStage.REMOVED).contains(name));
   }
 
   /**

@@ -11,6 +11,7 @@ import io.grpc.StatusRuntimeException;
 import io.keelmq.broker.serve.api.testing.ApiCluster;
 import io.keelmq.broker.serve.api.testing.TestProducer;
 import io.keelmq.broker.serve.api.testing.TestReader;
+import io.keelmq.broker.serve.rpc.HeldName;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.TestCommands;
@@ -157,6 +158,15 @@ class HeldTest {
     assertEquals(List.of(), read("deals"));
     assertEquals(
         Code.PRECONDITION_FAILED, code(() -> cluster.streams(0).endTransaction(end(id, true))));
+  }
+
+  @Test
+  void onlyARemovedBrokerGroupEndsACommitForGood() {
+    assertEquals(
+        Code.NO_LEADER, code(() -> cluster.streams(1).endTransaction(end("5-0@g7", true))));
+    assertEquals(
+        Code.INVALID_ARGUMENT,
+        code(() -> cluster.streams(1).endTransaction(end("5-0@" + HeldName.REMOVED_GROUP, true))));
   }
 
   @Test

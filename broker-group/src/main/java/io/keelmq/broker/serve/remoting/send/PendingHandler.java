@@ -90,7 +90,7 @@ record PendingHandler(RemotingContext context, Origins origins) {
     return context
         .first()
         .holder(handle.held())
-        .orElseThrow(() -> illegal("the broker group of the message is not known"));
+        .orElseThrow(() -> RemotingErrors.of(context.first().noHolder(handle.held())));
   }
 
   private static RemotingException noHalfMessage() {
