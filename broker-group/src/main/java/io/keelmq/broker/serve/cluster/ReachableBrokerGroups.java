@@ -46,7 +46,7 @@ public final class ReachableBrokerGroups implements BrokerGroups {
   private final Peers peers;
   private final Map<String, Hosted> hosted = new ConcurrentSkipListMap<>();
 
-  /** Only groups that the routes have. */
+  /** Only the first group, and groups that the routes have. */
   private final Map<String, ServerContext> elsewhere = new ConcurrentHashMap<>();
 
   /**
@@ -132,15 +132,20 @@ public final class ReachableBrokerGroups implements BrokerGroups {
     if (here != null && here.context().initialized()) {
       return Optional.of(here.context());
     }
-    Optional<ServerContext> there = elsewhere(group);
-    return there.isPresent() ? there : Optional.ofNullable(here).map(Hosted::context);
+    return elsewhere(group)
+        .or(() -> Optional.ofNullable(here).map(Hosted::context))
+        .or(() -> group.equals(first) ? Optional.of(remote(group)) : Optional.empty());
   }
 
   /** The context of a group that has a leader or other members elsewhere; else empty. */
   Optional<ServerContext> elsewhere(String group) {
     return routes.table().group(group).filter(RouteTable::isInitialized).isPresent()
-        ? Optional.of(elsewhere.computeIfAbsent(group, this::newContext))
+        ? Optional.of(remote(group))
         : Optional.empty();
+  }
+
+  private ServerContext remote(String group) {
+    return elsewhere.computeIfAbsent(group, this::newContext);
   }
 
   /** The context for a group without a replica here, known or not. */

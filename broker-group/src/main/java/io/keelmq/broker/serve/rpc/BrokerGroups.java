@@ -17,7 +17,8 @@ public interface BrokerGroups {
    * The context of the replica on this broker, else one for the group elsewhere, whose replica
    * never leads and has no state.
    *
-   * @return empty if no such group is known
+   * @return empty if no such group is known. The first group always has a context, in which calls
+   *     wait for a leader until the routes arrive
    */
   Optional<ServerContext> context(String group);
 
