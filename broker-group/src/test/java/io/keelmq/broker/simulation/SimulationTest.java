@@ -66,6 +66,7 @@ class SimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("fewSeeds")
+  @ValueSource(longs = 656862748092L)
   void keepsPromisesWithAnArchive(long seed) {
     for (var scenario : List.of(Scenario.everything(), Scenario.remoting(), Scenario.pops())) {
       Simulation run = Runs.pass(scenario.archived(), seed, "keepsPromisesWithAnArchive");
@@ -117,6 +118,7 @@ class SimulationTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("manySeeds")
+  @ValueSource(longs = 656862749026L)
   void remotingSendsAreStoredOnceAndInOrder(long seed) {
     Runs.pass(Scenario.remotingSends(), seed, "remotingSendsAreStoredOnceAndInOrder");
   }

@@ -92,7 +92,17 @@ public final class Client {
       Q request,
       Consumer<List<R>> done,
       Consumer<ErrorDetail> failed) {
-    var responses = new ArrayList<R>();
+    call(channel, method, request, new ArrayList<>(), done, failed);
+  }
+
+  /** The same for a caller that also needs the responses of a call that fails. */
+  <Q, R> void call(
+      Channel channel,
+      MethodDescriptor<Q, R> method,
+      Q request,
+      List<R> responses,
+      Consumer<List<R>> done,
+      Consumer<ErrorDetail> failed) {
     Deadline deadline = Deadline.after(CALL_SECONDS, TimeUnit.SECONDS, world().ticker());
     ClientCalls.asyncServerStreamingCall(
         channel.newCall(method, CallOptions.DEFAULT.withDeadline(deadline)),

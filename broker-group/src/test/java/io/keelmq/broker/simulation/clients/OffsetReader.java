@@ -1,5 +1,6 @@
 package io.keelmq.broker.simulation.clients;
 
+import io.grpc.Status;
 import io.keelmq.broker.simulation.oracle.Place;
 import io.keelmq.broker.simulation.oracle.Received;
 import io.keelmq.broker.simulation.oracle.Sent;
@@ -14,6 +15,7 @@ import io.keelmq.v1.GetOffsetsResponse;
 import io.keelmq.v1.ReadRequest;
 import io.keelmq.v1.ReadResponse;
 import io.keelmq.v1.StreamsGrpc;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -91,12 +93,22 @@ public final class OffsetReader implements Member {
           .filter(offset -> offset.getQueue() == queue)
           .forEach(offset -> start.getFromBuilder().setOffset(offset.getOffset()));
     }
+    var events = new ArrayList<ReadResponse>();
     client.call(
         client.anyBroker(brokerGroup),
         StreamsGrpc.getReadMethod(),
         request.build(),
-        events -> process(brokerGroup, events),
-        this::failed);
+        events,
+        all -> process(brokerGroup, all),
+        error -> {
+          // A backlog in the archive can take longer than one call.
+          if (error.getMessage().startsWith(Status.Code.DEADLINE_EXCEEDED.name())
+              && events.stream().anyMatch(ReadResponse::hasBatch)) {
+            process(brokerGroup, events);
+          } else {
+            failed(error);
+          }
+        });
   }
 
   private void process(String brokerGroup, List<ReadResponse> events) {
