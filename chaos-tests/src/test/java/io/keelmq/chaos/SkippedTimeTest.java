@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -89,6 +90,7 @@ class SkippedTimeTest {
 
       cluster.brokers().forEach(broker -> cluster.moveClock(broker, Duration.ZERO));
       awaitLeader(client, status -> status.getSkippedTime().getMessages() == 0);
+      awaitClockReadings(client, cluster.brokers().size());
       sendDelayed(client, "later", Instant.now().plus(HOUR));
       sendForAnHourInEveryWay(cluster.followers().get(0));
       client.admin().confirmTime("g0");
@@ -240,12 +242,26 @@ class SkippedTimeTest {
   private static void awaitLeader(KeelClient client, Predicate<ReplicaStatus> condition) {
     Progress.until(
         () ->
-            client.admin().clusterStatus().groups().stream()
-                .flatMap(group -> group.replicas().stream())
-                .flatMap(replica -> replica.status().stream())
+            statuses(client)
                 .anyMatch(
                     status -> status.getRole() == ReplicaRole.LEADER && condition.test(status)),
         found -> found);
+  }
+
+  /** A broker trusts its own clock's step only when it has read the other clocks again. */
+  private static void awaitClockReadings(KeelClient client, int brokers) {
+    Progress.until(
+        () ->
+            statuses(client)
+                .filter(status -> Math.abs(status.getClockErrorMillis()) < RETENTION.toMillis())
+                .count(),
+        agreeing -> agreeing == brokers);
+  }
+
+  private static Stream<ReplicaStatus> statuses(KeelClient client) {
+    return client.admin().clusterStatus().groups().stream()
+        .flatMap(group -> group.replicas().stream())
+        .flatMap(replica -> replica.status().stream());
   }
 
   private static long retained(KeelClient client) {
