@@ -34,29 +34,29 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
 
     <jraft.version>1.4.1</jraft.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!--
       An application chooses its own protobuf, and generated code needs a runtime that is at least as new as its protoc.
       So keelmq-proto is generated and compiled with the version that gRPC brings. It also runs on protobuf 4.
     -->
     <protobuf.oldest.version>3.25.9</protobuf.oldest.version>
-    <grpc.version>1.83.0</grpc.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
+    <grpc.version>1.86.0</grpc.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
     <junit.version>6.1.3</junit.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <gson.version>2.14.0</gson.version>
-    <rocketmq.version>5.5.0</rocketmq.version>
+    <gson.version>2.15.0</gson.version>
+    <rocketmq.version>5.5.1</rocketmq.version>
     <jmh.version>1.37</jmh.version>
-    <prometheus.version>1.8.0</prometheus.version>
-    <awssdk.version>2.59.7</awssdk.version>
+    <prometheus.version>1.10.0</prometheus.version>
+    <awssdk.version>2.61.10</awssdk.version>
 
     <!-- The tags of the tier. The profiles select other tiers. -->
     <test.tags>!cluster &amp; !system &amp; !long</test.tags>
@@ -66,7 +66,7 @@
     <test.forks>1</test.forks>
     <!-- The order of a folder differs between machines, and can leave the longest class to run alone. -->
     <surefire.runOrder>alphabetical</surefire.runOrder>
-    <test.jvm.args>-Xmx768m -Dcom.google.protobuf.use_unsafe_pre22_gencode=true -Djava.net.preferIPv4Stack=true</test.jvm.args>
+    <test.jvm.args>-Xmx768m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dcom.google.protobuf.use_unsafe_pre22_gencode=true -Djava.net.preferIPv4Stack=true</test.jvm.args>
     <!--
       Tests live for seconds: the second compiler and a concurrent collector cost more than they save. Even the first
       compiler takes a fifth of the CPU time with its usual thresholds, and alone it gets a code cache that fills up.
@@ -126,8 +126,8 @@
         </exclusions>
       </dependency>
       <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
-      <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.10.3</version></dependency>
-      <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>1.5.7-6</version></dependency>
+      <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>1.17.1</version></dependency>
+      <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>1.6.0-3</version></dependency>
       <dependency>
         <groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${awssdk.version}</version>
         <exclusions>
@@ -138,6 +138,7 @@
         </exclusions>
       </dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId><version>${awssdk.version}</version></dependency>
+      <!-- jraft-core is built for Disruptor 3. -->
       <dependency><groupId>com.lmax</groupId><artifactId>disruptor</artifactId><version>3.4.4</version></dependency>
       <dependency><groupId>org.jctools</groupId><artifactId>jctools-core</artifactId><version>4.0.7</version></dependency>
       <dependency><groupId>io.dropwizard.metrics</groupId><artifactId>metrics-core</artifactId><version>4.2.40</version></dependency>
@@ -159,14 +160,14 @@
     <pluginManagement>
       <plugins>
         <plugin><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-        <plugin><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version></plugin>
-        <plugin><artifactId>maven-assembly-plugin</artifactId><version>3.7.1</version></plugin>
+        <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><artifactId>maven-assembly-plugin</artifactId><version>3.8.0</version></plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <!-- The version that the programs and the routes show. -->
@@ -174,11 +175,11 @@
             </archive>
           </configuration>
         </plugin>
-        <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
-        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.8.1</version></plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.0</version>
+          <version>3.16.0</version>
           <configuration>
             <showWarnings>true</showWarnings>
             <compilerArgs>
@@ -189,7 +190,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${test.jvm.args} ${test.compiler}</argLine>
             <forkCount>${test.forks}</forkCount>
@@ -205,12 +206,12 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -219,13 +220,29 @@
                 <include>src/test/compare/*.java</include>
                 <include>src/test/remoting/**/*.java</include>
               </includes>
-              <googleJavaFormat><version>1.28.0</version></googleJavaFormat>
+              <googleJavaFormat><version>2.0.0</version></googleJavaFormat>
             </java>
           </configuration>
         </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <goals><goal>enforce</goal></goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion><version>${maven.compiler.release}</version></requireJavaVersion>
+                <requireMavenVersion><version>3.10</version></requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
@@ -262,7 +279,7 @@
                 <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:AddressSelection:OFF</arg>
               </compilerArgs>
               <annotationProcessorPaths>
-                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>2.42.0</version></path>
+                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>2.54.0</version></path>
               </annotationProcessorPaths>
             </configuration>
           </plugin>
@@ -279,7 +296,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.3.1</version>
+            <version>3.5.0</version>
             <executions>
               <execution><id>sources</id><goals><goal>jar-no-fork</goal></goals></execution>
             </executions>

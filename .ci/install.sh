@@ -22,9 +22,9 @@ install_missing() {
       gcc) from_debian gcc libc6-dev ;;
       cni) from_debian containernetworking-plugins ;;
       netavark) from_debian netavark aardvark-dns iptables ;;
-      go) from_conda_or_debian go go-nocgo=1.25 golang-go ;;
-      node) from_conda_or_debian node nodejs=22 nodejs npm ;;
-      cargo) from_conda_or_debian rust rust=1.96 cargo ;;
+      go) from_conda_or_debian go go-nocgo golang-go ;;
+      node) from_conda_or_debian node nodejs=26 nodejs npm ;;
+      cargo) from_conda_or_debian rust rust cargo ;;
       prometheus) unpack_from_debian prometheus ;;
       *) from_debian "$program" ;;
     esac
@@ -59,8 +59,8 @@ unpack_from_debian() {
   popd >/dev/null || return
 }
 
-# The SDK needs Go 1.25, which Go 1.21 and later fetch by themselves. Playwright needs Node 20, and the scenarios in Rust
-# need Cargo 1.84. Debian has such versions from release 13 on.
+# The tests need Go 1.27, Node 26 and Rust 1.100. An older Go fetches that version by itself, and an older Rust names the
+# version that is missing.
 #   from_conda_or_debian FOLDER CONDA-PACKAGE DEBIAN-PACKAGE...
 from_conda_or_debian() {
   if command -v micromamba >/dev/null; then

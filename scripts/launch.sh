@@ -62,14 +62,14 @@ keelmq_any_utf8_locale() {
   printf 'C.UTF-8\n'
 }
 
-# Sets JAVA and JAVA_MAJOR. The release file beside the JDK has its version without starting it.
+# Sets JAVA. The release file beside the JDK has its version without starting it.
 keelmq_find_java() {
-  local home line version=
+  local home line major version=
   if [[ -n ${JAVA_HOME:-} ]]; then
     JAVA=$JAVA_HOME/bin/java
-    [[ -x $JAVA ]] || keelmq_fail "JAVA_HOME is $JAVA_HOME, which has no bin/java: point it to a JDK of at least 17"
+    [[ -x $JAVA ]] || keelmq_fail "JAVA_HOME is $JAVA_HOME, which has no bin/java: point it to a JDK of at least 25"
   else
-    JAVA=$(command -v java) || keelmq_fail 'no java found: install a JDK of at least 17, or set JAVA_HOME'
+    JAVA=$(command -v java) || keelmq_fail 'no java found: install a JDK of at least 25, or set JAVA_HOME'
   fi
   home=$(dirname "$(keelmq_dir_of "$JAVA")")
   if [[ -r $home/release ]]; then
@@ -83,10 +83,10 @@ keelmq_find_java() {
   if [[ -z $version ]]; then
     version=$("$JAVA" -version 2>&1 | sed -n 's/.* version "\([^"]*\)".*/\1/p' | head -n 1)
   fi
-  JAVA_MAJOR=${version%%[.+-]*}
-  [[ $JAVA_MAJOR =~ ^[0-9]+$ ]] || JAVA_MAJOR=0
-  if ((JAVA_MAJOR < 17)); then
-    keelmq_fail "$JAVA is Java ${version:-of an unknown version}: set JAVA_HOME to a JDK of at least 17"
+  major=${version%%[.+-]*}
+  [[ $major =~ ^[0-9]+$ ]] || major=0
+  if ((major < 25)); then
+    keelmq_fail "$JAVA is Java ${version:-of an unknown version}: set JAVA_HOME to a JDK of at least 25"
   fi
 }
 
@@ -114,10 +114,8 @@ keelmq_exec() {
     flags+=("$1")
     shift
   done
-  if ((JAVA_MAJOR >= 24)); then
-    # RocksDB and netty load native code and use Unsafe; from 24 on the JVM warns without these options.
-    flags+=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow)
-  fi
+  # RocksDB and Netty load native code and use Unsafe. The JVM warns of both without these options.
+  flags+=(--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow)
   if [[ -r $KEELMQ_DIST/lib/classes.jsa ]]; then
     # From bin/class-archive. The JVM ignores an archive of other jars or another JDK.
     flags+=("-XX:SharedArchiveFile=$KEELMQ_DIST/lib/classes.jsa" -Xlog:cds=off)

@@ -1,4 +1,4 @@
-# Runs the phases of .ci/run on each supported JDK, and every night the parts of `.ci/run release`.
+# Runs the phases of .ci/run, and every night the parts of `.ci/run release`.
 # The part `podman` is left out, because it needs cgroup v1.
 name: CI
 
@@ -19,21 +19,18 @@ concurrency:
 
 jobs:
   phase:
-    name: ${{ matrix.phase }} on JDK ${{ matrix.jdk }}
+    name: ${{ matrix.phase }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        jdk: [17, 21, 25]
         # A change runs the first list. The schedule, and a run that is started by hand, run the second one.
         phase: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '["test", "cluster", "smoke", "demo"]'
+          && '["check", "test", "cluster", "smoke", "demo"]'
           || '["system_clients", "system_servers", "seeds_broker", "seeds_others", "seeds_clusters",
           "long_clients", "long_servers", "kubernetes", "stress_sends", "stress_others", "fuzz"]') }}
-        # The check treats warnings as errors, and each JDK has other warnings.
-        include: [{ jdk: 17, phase: check }]
     steps:
       - uses: actions/checkout@v5
         with:
@@ -43,7 +40,21 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: ${{ matrix.jdk }}
+          java-version: 25
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      - uses: actions/setup-python@v6
+        with:
+          python-version: '3.15'
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.27'
+          cache: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+      - run: rustup default 1.100
       - name: Start kind with the image
         if: matrix.phase == 'kubernetes'
         run: |
@@ -71,6 +82,6 @@ jobs:
       - uses: actions/upload-artifact@v5
         if: failure()
         with:
-          name: logs-${{ matrix.phase }}-jdk${{ matrix.jdk }}
+          name: logs-${{ matrix.phase }}
           path: ${{ runner.temp }}/logs.tar.gz
           retention-days: 14

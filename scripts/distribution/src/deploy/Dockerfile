@@ -1,5 +1,5 @@
 # In the folder of the unpacked distribution: docker build -f deploy/Dockerfile -t keelmq:VERSION .
-FROM eclipse-temurin:17-jre
+FROM eclipse-temurin:25-jre
 COPY bin /opt/keelmq/bin
 COPY conf /opt/keelmq/conf
 COPY lib /opt/keelmq/lib

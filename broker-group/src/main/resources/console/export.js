@@ -143,7 +143,7 @@ async function save(search, isWanted, asCsv, stop) {
   const lines = [];
   let { position } = search;
   let complete = false;
-  for (let characters = 0; !complete && lines.length < MAX_MESSAGES && characters < MAX_CHARACTERS; ) {
+  for (let characters = 0; !complete && lines.length < MAX_MESSAGES && characters < MAX_CHARACTERS;) {
     const page = await ask("find", { search: { ...search, position, max: 1_000 } });
     const messages = page.messages.filter(isWanted);
     const before = lines.length;

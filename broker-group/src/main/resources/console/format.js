@@ -96,7 +96,7 @@ export async function unpacked(bytes, most) {
   const format = bytes[0] === 0x1f && bytes[1] === 0x8b ? "gzip" : "deflate";
   const reader = new Blob([bytes]).stream().pipeThrough(new DecompressionStream(format)).getReader();
   const parts = [];
-  for (let size = 0; size <= most; ) {
+  for (let size = 0; size <= most;) {
     const { value } = await reader.read();
     if (!value) break;
     parts.push(value);

@@ -76,10 +76,12 @@ export function table(name, list, empty, columns, checking) {
       >${count(isLong ? part.matching : matching.length)} of
       ${count(total)}${lastPage ? `, page ${page + 1} of ${lastPage + 1}` : ""}</span
     >
-    ${lastPage
-      ? html`<button ?disabled=${page === 0} @click=${() => choose({ page: page - 1 })}>Previous</button>
-          <button ?disabled=${page === lastPage} @click=${() => choose({ page: page + 1 })}>Next</button>`
-      : ""}
+    ${
+      lastPage
+        ? html`<button ?disabled=${page === 0} @click=${() => choose({ page: page - 1 })}>Previous</button>
+            <button ?disabled=${page === lastPage} @click=${() => choose({ page: page + 1 })}>Next</button>`
+        : ""
+    }
   </div>`;
   const heads = columns.map((column, i) => {
     const [order, arrow] = column !== sorted ? ["none", ""] : sign > 0 ? ["ascending", " ↑"] : ["descending", " ↓"];

@@ -6,8 +6,8 @@
   <properties><main>Hello</main></properties>
   <dependencies>
     <!-- First, so that its versions win. -->
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId><version>1.83.0</version></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId><version>1.86.0</version></dependency>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-client</artifactId><version>${keelmq.version}</version></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.17</version></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version></dependency>
   </dependencies>
 </project>

@@ -8,6 +8,6 @@
     <!-- First, so that its versions win. -->
     <dependency><groupId>org.apache.rocketmq</groupId><artifactId>rocketmq-client-java</artifactId><version>5.2.0</version></dependency>
     <dependency><groupId>io.keelmq</groupId><artifactId>keelmq-client</artifactId><version>${keelmq.version}</version></dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.17</version></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version></dependency>
   </dependencies>
 </project>

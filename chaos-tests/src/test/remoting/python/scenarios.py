@@ -38,7 +38,7 @@ def wait_for(what: object, condition: Callable[[], Any]) -> Any:
 
 
 def until_stored(send: Callable[[], SendResult]) -> SendResult:
-    def attempt() -> "SendResult | None":
+    def attempt() -> SendResult | None:
         try:
             return send()
         except RocketMQException:
@@ -51,7 +51,7 @@ def until_stored(send: Callable[[], SendResult]) -> SendResult:
 class Consumer:
     """A process of consumer.py, with what it has consumed."""
 
-    def __init__(self, scenario: "Scenario", kind: str = "push", tags: str = "*") -> None:
+    def __init__(self, scenario: Scenario, kind: str = "push", tags: str = "*") -> None:
         command = [sys.executable, Path(__file__).with_name("consumer.py"), scenario.name_servers, scenario.name]
         self.process = subprocess.Popen([*command, kind, tags], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.got: list[dict[str, Any]] = []

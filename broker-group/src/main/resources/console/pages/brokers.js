@@ -31,9 +31,11 @@ export function brokers() {
         .map(
           (each) =>
             html`<li>
-              <time>${time(each.timeMillis)}</time> ${each.leaderNode
-                ? html`<b>${each.leaderNode}</b> leads ${each.brokerGroup} in term ${each.term}`
-                : `${each.brokerGroup} has no leader`}
+              <time>${time(each.timeMillis)}</time> ${
+                each.leaderNode
+                  ? html`<b>${each.leaderNode}</b> leads ${each.brokerGroup} in term ${each.term}`
+                  : `${each.brokerGroup} has no leader`
+              }
             </li>`,
         );
     return () => [

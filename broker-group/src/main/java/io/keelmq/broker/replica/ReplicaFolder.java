@@ -110,7 +110,6 @@ public final class ReplicaFolder {
 
   /** Also makes the names of the created folders durable: a power loss must not remove them. */
   private static void create(Path folder, Disk disk) throws IOException {
-    // A link to a folder is a folder, but createDirectories of Java 17 refuses it.
     if (Files.isDirectory(folder)) {
       return;
     }

@@ -103,11 +103,9 @@ public record Distribution(Path home) {
       String mainClass, List<String> jvmOptions, List<Path> extraClassPath) {
     var command = new ArrayList<String>();
     command.add(jdk("java"));
-    if (Runtime.version().feature() >= 24) {
-      // RocksDB and netty load native code and use Unsafe; JVMs from version 24 on warn otherwise.
-      command.add("--enable-native-access=ALL-UNNAMED");
-      command.add("--sun-misc-unsafe-memory-access=allow");
-    }
+    // RocksDB and Netty load native code and use Unsafe. The JVM warns of both without these options.
+    command.add("--enable-native-access=ALL-UNNAMED");
+    command.add("--sun-misc-unsafe-memory-access=allow");
     command.addAll(ClassArchive.jvmOptions(home));
     command.addAll(jvmOptions);
     command.add("-cp");

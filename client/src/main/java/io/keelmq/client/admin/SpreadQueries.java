@@ -381,7 +381,6 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
         .build();
   }
 
-  /** A consumer of a spread topic is connected to each of its groups, and is one member. */
   /** The members of a group of kind offset, which only the first broker group knows. */
   ListConsumersResponse pullingMembers(String consumerGroup) {
     var request = ListConsumersRequest.newBuilder().setConsumerGroup(consumerGroup).build();
@@ -389,8 +388,8 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
         .await(StreamsGrpc.getListConsumersMethod(), request, Calls.Repeat.QUERY, "", timeout);
   }
 
+  /** A consumer of a spread topic is connected to each of its groups, and is one member. */
   private Collection<GroupMember> members(String consumerGroup) {
-
     var request = ListConsumersRequest.newBuilder().setConsumerGroup(consumerGroup).build();
     var members = new LinkedHashSet<GroupMember>();
     ask(groups(), StreamsGrpc.getListConsumersMethod(), Calls.Repeat.QUERY, group -> request)
