@@ -1,7 +1,7 @@
 package io.keelmq.broker.archive;
 
 import com.github.luben.zstd.Zstd;
-import com.google.protobuf.ByteString;
+import com.google.common.primitives.Bytes;
 import com.google.protobuf.CodedOutputStream;
 import io.keelmq.broker.state.model.BodyAddress;
 import java.io.ByteArrayOutputStream;
@@ -10,7 +10,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects the bodies of one {@link Chunk}, and decides where it ends. For one thread. */
+/**
+ * Collects bodies into one {@link Chunk} after the other, and decides where each ends. It keeps its
+ * buffers, because collections of garbage would delay sends. For one thread.
+ */
 final class ChunkBuilder {
   /** A reader inflates a whole block for one body. */
   private static final int BLOCK_BYTES = 64 << 10;
@@ -30,15 +33,16 @@ final class ChunkBuilder {
 
   private final ByteArrayOutputStream content = new ByteArrayOutputStream();
   private final List<Section> sections = new ArrayList<>();
-  private final ByteArrayOutputStream block = new ByteArrayOutputStream();
-  private final QueueKey first;
+  private byte[] block = {};
+  private int blockBytes;
+  private byte[] compressed = {};
+  private QueueKey first;
   private QueueKey last;
   private long plainBytes;
   private int bodies;
 
-  ChunkBuilder(QueueKey first) {
-    this.first = first;
-    this.last = first;
+  boolean isEmpty() {
+    return bodies == 0;
   }
 
   /** Whether the next body, which is of this queue, belongs in a new chunk. */
@@ -50,6 +54,9 @@ final class ChunkBuilder {
   }
 
   void add(QueueKey queue, BodyAddress address, ByteBuffer body) throws IOException {
+    if (isEmpty()) {
+      first = queue;
+    }
     if (sections.isEmpty() || !queue.equals(last)) {
       sections.add(new Section(queue, new ArrayList<>()));
     }
@@ -57,19 +64,27 @@ final class ChunkBuilder {
     last = queue;
     plainBytes += body.remaining();
     bodies++;
-    ByteString.copyFrom(body.duplicate()).writeTo(block);
-    if (block.size() >= BLOCK_BYTES) {
+    block = Bytes.ensureCapacity(block, blockBytes + body.remaining(), BLOCK_BYTES);
+    body.get(body.position(), block, blockBytes, body.remaining());
+    blockBytes += body.remaining();
+    if (blockBytes >= BLOCK_BYTES) {
       endBlock();
     }
   }
 
+  /** The next body begins another chunk. */
   byte[] finish() throws IOException {
     if (!sections.isEmpty()) {
       endBlock();
     }
-    return content.toByteArray();
+    byte[] chunk = content.toByteArray();
+    content.reset();
+    plainBytes = 0;
+    bodies = 0;
+    return chunk;
   }
 
+  /** Describes the chunk that was just finished. */
   Footer.ChunkEntry entry(Extent extent) {
     return new Footer.ChunkEntry(extent, first, last);
   }
@@ -88,9 +103,13 @@ final class ChunkBuilder {
         index = body.address().logIndex();
       }
     }
-    out.writeByteArrayNoTag(Zstd.compress(block.toByteArray(), ZSTD_LEVEL));
+    compressed = Bytes.ensureCapacity(compressed, (int) Zstd.compressBound(blockBytes), BLOCK_BYTES);
+    int storedBytes =
+        (int) Zstd.compressByteArray(compressed, 0, compressed.length, block, 0, blockBytes, ZSTD_LEVEL);
+    out.writeUInt32NoTag(storedBytes);
+    out.writeRawBytes(compressed, 0, storedBytes);
     out.flush();
     sections.clear();
-    block.reset();
+    blockBytes = 0;
   }
 }

@@ -37,9 +37,4 @@ public final class ObjectCheck {
     }
     return index;
   }
-
-  public static ObjectIndex verify(ObjectStore store, ArchiveObject object)
-      throws ArchiveException {
-    return verify(store, object, (address, body) -> {});
-  }
 }

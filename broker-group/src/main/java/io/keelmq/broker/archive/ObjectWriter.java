@@ -28,9 +28,7 @@ public final class ObjectWriter implements Closeable {
   private final IndexSorter index;
   private final Lru<BodyAddress, Integer> recentBytes = new Lru<>(RECENT_ADDRESSES);
   private final Footer footer = new Footer(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
-
-  /** Null before the first body. */
-  private ChunkBuilder chunk;
+  private final ChunkBuilder chunk = new ChunkBuilder();
 
   private long position;
 
@@ -67,9 +65,8 @@ public final class ObjectWriter implements Closeable {
     }
     recentBytes.put(address, body.remaining(), 1);
     var key = new QueueKey(topicId, queue);
-    if (chunk == null || chunk.endsBefore(key)) {
+    if (!chunk.isEmpty() && chunk.endsBefore(key)) {
       endChunk();
-      chunk = new ChunkBuilder(key);
     }
     chunk.add(key, address, body);
     index.add(new IndexEntry(address, body.remaining(), footer.chunks().size()));
@@ -100,7 +97,7 @@ public final class ObjectWriter implements Closeable {
   }
 
   private void endChunk() throws IOException {
-    if (chunk != null) {
+    if (!chunk.isEmpty()) {
       footer.chunks().add(chunk.entry(write(chunk.finish())));
     }
   }

@@ -34,6 +34,7 @@ final class ReplicaArchive implements Archiver.Host {
 
   private final ReplicaParts parts;
   private final LeadershipView leadership;
+  private final StorageWatch disk;
   private final Consumer<Proposal> proposer;
 
   /** Empty without {@code archive.url}. */
@@ -50,10 +51,12 @@ final class ReplicaArchive implements Archiver.Host {
       ReplicaFolder folder,
       ReplicaParts parts,
       LeadershipView leadership,
+      StorageWatch disk,
       LiveBodies bodies,
       Consumer<Proposal> proposer) {
     this.parts = parts;
     this.leadership = leadership;
+    this.disk = disk;
     this.proposer = proposer;
     ReplicaControl.Plan plan = folder.identity().orElseThrow().plan();
     this.archiver =
@@ -77,6 +80,11 @@ final class ReplicaArchive implements Archiver.Host {
   @Override
   public boolean leads() {
     return !stopped && leadership.current().isLeader();
+  }
+
+  @Override
+  public boolean isUrgent() {
+    return stopped || disk.isAnyShort();
   }
 
   @Override

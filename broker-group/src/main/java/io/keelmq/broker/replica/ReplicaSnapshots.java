@@ -89,6 +89,7 @@ final class ReplicaSnapshots {
             folder,
             parts,
             leadership,
+            disk,
             new LiveBodies(folder.store(), ledger, parts.messages(), retention.counters()),
             commands.proposer::propose);
     var logRetention =

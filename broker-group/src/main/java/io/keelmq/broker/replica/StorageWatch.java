@@ -189,7 +189,12 @@ final class StorageWatch {
 
   /** Whether a disk has so little free space that the oldest messages must be deleted. */
   boolean isLowOnSpace() {
-    return options.retention().trimsForWantOfDisk() && (isMissingBytes() || disks.isAnyLow());
+    return options.retention().trimsForWantOfDisk() && isAnyShort();
+  }
+
+  /** Whether this disk is below the limit for trims, or any disk below the one for sends. */
+  boolean isAnyShort() {
+    return isMissingBytes() || disks.isAnyLow();
   }
 
   /** Whether this replica's disk has so little free space. */

@@ -9,6 +9,7 @@ import io.keelmq.server.Scheduler;
 /** The store and the reader that all replicas of a process share. Thread-safe. */
 public final class ArchiveAccess implements AutoCloseable {
   final ArchiveOptions options;
+  final Scheduler scheduler;
   final ObjectStore store;
   final ArchiveReader reader;
   final FetchedBodies fetchedBodies;
@@ -16,6 +17,7 @@ public final class ArchiveAccess implements AutoCloseable {
   /** Makes no connection. */
   public ArchiveAccess(ArchiveOptions options, Scheduler scheduler, MemoryShare cache) {
     this.options = options;
+    this.scheduler = scheduler;
     this.store = options.store().get();
     this.reader = new ArchiveReader(store, scheduler, cache);
     this.fetchedBodies = new FetchedBodies(scheduler::nanoTime);

@@ -8,6 +8,7 @@ import io.keelmq.v1.log.ArchivedObject;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.IntConsumer;
 
 /**
  * Compares objects with this replica's own rows, and decides up to where it may delete its
@@ -19,13 +20,15 @@ final class ArchiveChecks {
   private static final Duration RECHECK = Duration.ofMinutes(10);
 
   private final Group group;
+  private final Pace pace;
 
   private volatile long checkedIndex;
   private long checkedVersion;
   private long recheckedMillis;
 
-  ArchiveChecks(Group group) {
+  ArchiveChecks(Group group, Pace pace) {
     this.group = group;
+    this.pace = pace;
   }
 
   /** No body in an earlier entry needs this replica's log. */
@@ -39,12 +42,12 @@ final class ArchiveChecks {
     Troubles troubles = group.troubles();
     troubles.keepOnly(list);
     for (ArchivedObject object : troubles.suspects()) {
-      troubles.checked(object, problemOf(object));
+      troubles.checked(object, problemOf(object, pace::passed));
     }
     if (group.isOlder(recheckedMillis, RECHECK)) {
       recheckedMillis = group.host().logTimeMillis();
       for (ArchivedObject object : troubles.damaged()) {
-        troubles.checked(object, problemOf(object));
+        troubles.checked(object, problemOf(object, pace::passed));
       }
     }
 
@@ -71,14 +74,15 @@ final class ArchiveChecks {
   /**
    * Reads a whole object.
    *
+   * @param progress gets the size of each body that it has checked
    * @return empty if it is sound, and has the body of each row in its range
    * @throws IOException if the store does not answer
    */
-  Optional<String> problemOf(ArchivedObject object) throws IOException {
+  Optional<String> problemOf(ArchivedObject object, IntConsumer progress) throws IOException {
     return problemIn(
         () -> {
-          ObjectIndex index = ObjectCheck.verify(group.store(), ObjectList.inStore(object));
-          requireCovered(object, index, object.getFromIndex());
+          ObjectIndex index = ObjectCheck.verify(group.store(), ObjectList.inStore(object), (address, body) -> progress.accept(body.remaining()));
+          requireCovered(object, index, object.getFromIndex(), progress);
         });
   }
 
@@ -97,10 +101,10 @@ final class ArchiveChecks {
    * @param fromIndex may be before the object, where no row must be left
    */
   private void requireCovered(ArchivedObject object, long fromIndex) throws IOException {
-    requireCovered(object, ObjectIndex.fetch(group.store(), ObjectList.inStore(object)), fromIndex);
+    requireCovered(object, ObjectIndex.fetch(group.store(), ObjectList.inStore(object)), fromIndex, pace::passed);
   }
 
-  private void requireCovered(ArchivedObject object, ObjectIndex index, long fromIndex)
+  private void requireCovered(ArchivedObject object, ObjectIndex index, long fromIndex, IntConsumer progress)
       throws IOException {
     group
         .bodies()
@@ -111,6 +115,7 @@ final class ArchiveChecks {
               if (!index.contains(body.run().address(), body.run().storedBytes())) {
                 throw ArchiveException.damaged(object.getName(), "it lacks " + body);
               }
+              progress.accept(body.run().storedBytes());
             });
   }
 

@@ -9,6 +9,7 @@ import io.keelmq.broker.replica.retention.LiveBodies;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.raftlog.SegmentedLog;
+import io.keelmq.server.Scheduler;
 import io.keelmq.v1.ArchiveStatus;
 import io.keelmq.v1.VerifyArchiveRequest;
 import io.keelmq.v1.VerifyArchiveResponse;
@@ -44,6 +45,9 @@ public final class Archiver {
     /** Whether it leads, and is not closing. */
     boolean leads();
 
+    /** Whether the work must not rest: a disk of the group is short of space, or it is closing. */
+    boolean isUrgent();
+
     long logTimeMillis();
 
     /** Returns the outcome when it is known, instead of passing it to the proposal. */
@@ -55,6 +59,7 @@ public final class Archiver {
   }
 
   private final Group group;
+  private final Pace pace;
   private final ArchiveChecks checks;
   private final DueSegments segments;
   private final Uploads uploads;
@@ -82,9 +87,12 @@ public final class Archiver {
       Path work) {
     this.group =
         new Group(host, folder, messages.access.orElseThrow(), messages, log, state, bodies, work);
-    this.checks = new ArchiveChecks(group);
+    Scheduler scheduler = group.access().scheduler;
+    this.pace =
+        new Pace(scheduler::nanoTime, scheduler::sleep, () -> log.stats().appendedBytes(), host::isUrgent);
+    this.checks = new ArchiveChecks(group, pace);
     this.segments = new DueSegments(group);
-    this.uploads = new Uploads(group, checks);
+    this.uploads = new Uploads(group, checks, pace);
     this.sweep = new Sweep(group);
     this.cleanup = new Cleanup(group, uploads, sweep);
   }
@@ -103,6 +111,7 @@ public final class Archiver {
       // A backlog can keep this loop running for days, and pauses must end meanwhile.
       steps++;
       hasMore = false;
+      pace.beginStep();
       step();
     } while (hasMore && group.host().leads());
   }
@@ -142,7 +151,7 @@ public final class Archiver {
 
   private Optional<String> verify(ArchivedObject object) throws Refused {
     try {
-      Optional<String> problem = checks.problemOf(object).filter(any -> group.list().has(object));
+      Optional<String> problem = checks.problemOf(object, bytes -> {}).filter(any -> group.list().has(object));
       group.troubles().checked(object, problem);
       return problem;
     } catch (IOException | LiveBodies.NotCounted e) {

@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes objects, verifies them in the store, and commits them. Owned by the archiver's thread. */
-record Uploads(Group group, ArchiveChecks checks) {
+record Uploads(Group group, ArchiveChecks checks, Pace pace) {
   private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
 
   /** Archives the oldest due segment, or seals one. Returns whether another one may be due. */
@@ -64,7 +64,7 @@ record Uploads(Group group, ArchiveChecks checks) {
     ArchivedObject object =
         store(group.folder().newName(list.version(), fromIndex), fromIndex, toIndex);
     Failpoint.ARCHIVE_UPLOADED.hit();
-    Optional<String> problem = checks.problemOf(object);
+    Optional<String> problem = checks.problemOf(object, pace::passed);
     if (problem.isPresent()) {
       throw new IOException("an upload is not used, because " + problem.get());
     }
@@ -102,6 +102,7 @@ record Uploads(Group group, ArchiveChecks checks) {
                 writer.add(
                     body.topicId(), body.queue(), run.address(), group.messages().await(run));
                 visitedBytes.addAndGet(run.storedBytes());
+                pace.passed(run.storedBytes());
               });
       ArchiveObject written = writer.finish(name);
       Failpoint.ARCHIVE_WRITTEN.hit();

@@ -290,6 +290,11 @@ final class ArchivedGroup implements AutoCloseable {
     }
 
     @Override
+    public boolean isUrgent() {
+      return false;
+    }
+
+    @Override
     public long logTimeMillis() {
       return nowMillis;
     }
