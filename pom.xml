@@ -275,8 +275,10 @@
                 <arg>--should-stop=ifError=FLOW</arg>
                 <!-- Off: MissingSummary asks for a sentence where a tag says all;
                      FutureReturnValueIgnored: tasks that nobody waits for handle their failures at their thread's root;
-                     AddressSelection: hosts come from the configuration, and tests bind to the loopback address. -->
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:AddressSelection:OFF</arg>
+                     AddressSelection: hosts come from the configuration, and tests bind to the loopback address;
+                     InlineFormatString: the template of a whole file reads better as a constant;
+                     MixedMutabilityReturnType: a method that fills a list may return List.of() early, as callers only read. -->
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:AddressSelection:OFF -Xep:InlineFormatString:OFF -Xep:MixedMutabilityReturnType:OFF</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>2.54.0</version></path>

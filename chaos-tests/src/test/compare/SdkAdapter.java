@@ -89,11 +89,10 @@ public final class SdkAdapter implements Adapter {
                 Map.of(setup.topics().get(0), new FilterExpression(load.filter())))
             .setConsumptionThreadCount(8)
             .setMaxCacheMessageCount(8_192)
-            .setMessageListener(
-                message -> {
-                  listener.accept(message.getBody());
-                  return ConsumeResult.SUCCESS;
-                })
+            .setMessageListener(message -> {
+              listener.accept(message.getBody());
+              return ConsumeResult.SUCCESS;
+            })
             .build();
     // Closing waits idly for the end of the long polls, so the next load does not wait for it.
     return () -> Daemons.thread(() -> IOUtils.closeQuietly(consumer), "close").start();

@@ -188,14 +188,13 @@ record Asking(Scenario scenario, DefaultMQAdminExt admin, String topic, String g
   /** For each queue, the times of its first, last and last consumed message. */
   private static List<String> spans(Collection<QueueTimeSpan> spans) {
     return spans.stream()
-        .map(
-            span ->
-                "%d=[%s, %s, %s]"
-                    .formatted(
-                        span.getMessageQueue().getQueueId(),
-                        time(span.getMinTimeStamp()),
-                        time(span.getMaxTimeStamp()),
-                        time(span.getConsumeTimeStamp())))
+        .map(span ->
+            "%d=[%s, %s, %s]"
+                .formatted(
+                    span.getMessageQueue().getQueueId(),
+                    time(span.getMinTimeStamp()),
+                    time(span.getMaxTimeStamp()),
+                    time(span.getConsumeTimeStamp())))
         .sorted()
         .toList();
   }

@@ -200,12 +200,11 @@ final class Consuming {
     scenario.ask("deny");
     var asked = new AtomicInteger();
     var counting =
-        new Watching(
-            (code, fields) -> {
-              if (code == Watching.GET_OFFSET && scenario.name().equals(fields.get("topic"))) {
-                asked.incrementAndGet();
-              }
-            });
+        new Watching((code, fields) -> {
+          if (code == Watching.GET_OFFSET && scenario.name().equals(fields.get("topic"))) {
+            asked.incrementAndGet();
+          }
+        });
     BlockingQueue<MessageExt> got = Scenario.listen(watched(scenario, counting));
     // The client asks for one queue after the other, so the first request has ended then.
     Scenario.await("a second request for an offset", () -> asked.get() > 1);
@@ -226,15 +225,14 @@ final class Consuming {
 
   /** Delays the requests for the ends. The broker gets no heartbeat, as after a reconnect. */
   static Watching lateAndUnannounced(CompletableFuture<Void> until) {
-    return new Watching(
-        (code, fields) -> {
-          if (code == Watching.HEARTBEAT) {
-            throw new IllegalStateException("the scenario drops this heartbeat");
-          }
-          if (code == Watching.GET_END_OFFSET) {
-            until.join();
-          }
-        });
+    return new Watching((code, fields) -> {
+      if (code == Watching.HEARTBEAT) {
+        throw new IllegalStateException("the scenario drops this heartbeat");
+      }
+      if (code == Watching.GET_END_OFFSET) {
+        until.join();
+      }
+    });
   }
 
   private static DefaultMQPushConsumer watched(Scenario scenario, Watching hook) throws Exception {
@@ -306,11 +304,10 @@ final class Consuming {
     scenario.saw(
         "all messages arrive", all.stream().map(Scenario::body).distinct().count() == 4 * QUEUES);
     scenario.saw("attempts used", all.stream().mapToInt(MessageExt::getReconsumeTimes).sum());
-    got.forEach(
-        (lane, its) ->
-            scenario.saw(
-                "the " + lane + " member gets other tags",
-                its.stream().anyMatch(message -> !message.getTags().equals(lane))));
+    got.forEach((lane, its) ->
+        scenario.saw(
+            "the " + lane + " member gets other tags",
+            its.stream().anyMatch(message -> !message.getTags().equals(lane))));
   }
 
   private static List<MessageQueue> queuesOf(Scenario scenario, DefaultMQPushConsumer consumer) {

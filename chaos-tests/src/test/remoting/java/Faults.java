@@ -200,17 +200,16 @@ final class Faults implements TransactionListener {
 
   private Thread every(long millis, Lane lane) {
     var thread =
-        new Thread(
-            () -> {
-              try {
-                for (int number = 0; !stopping; number++) {
-                  lane.send(number);
-                  TimeUnit.MILLISECONDS.sleep(millis * SLOWDOWN);
-                }
-              } catch (InterruptedException e) {
-                throw new IllegalStateException(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            for (int number = 0; !stopping; number++) {
+              lane.send(number);
+              TimeUnit.MILLISECONDS.sleep(millis * SLOWDOWN);
+            }
+          } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+          }
+        });
     thread.start();
     return thread;
   }

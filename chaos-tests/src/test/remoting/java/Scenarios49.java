@@ -106,12 +106,11 @@ final class Scenarios49 {
     Traffic.Stored next = traffic.send("next", 0);
     var hasFailed = new AtomicBoolean();
     var failingOnce =
-        new Watching(
-            (code, fields) -> {
-              if (fields.containsKey("queueOffset") && !hasFailed.getAndSet(true)) {
-                throw new IllegalStateException("the scenario drops this pull");
-              }
-            });
+        new Watching((code, fields) -> {
+          if (fields.containsKey("queueOffset") && !hasFailed.getAndSet(true)) {
+            throw new IllegalStateException("the scenario drops this pull");
+          }
+        });
     DefaultLitePullConsumer second =
         startedAt(Map.of(0, next.offset()), queues, lite(scenario, failingOnce));
     var bodies = new TreeSet<String>();

@@ -30,13 +30,12 @@ public interface ReplicaControl {
           plan.getClusterId(),
           plan.getBrokerGroup(),
           plan.getMembersList().stream()
-              .map(
-                  member ->
-                      new Member(
-                          member.getNode(),
-                          member.getRaftAddress(),
-                          member.getIncarnation(),
-                          member.getClientAddress()))
+              .map(member ->
+                  new Member(
+                      member.getNode(),
+                      member.getRaftAddress(),
+                      member.getIncarnation(),
+                      member.getClientAddress()))
               .toList());
     }
 

@@ -109,11 +109,10 @@ final class KeelProgram {
   private void listen(String lane) {
     Consumer consumer =
         consumer("push", lane)
-            .listener(
-                message -> {
-                  say("got", "push", message.bodyText(), CLOCK.millis());
-                  return Verdict.ACK;
-                })
+            .listener(message -> {
+              say("got", "push", message.bodyText(), CLOCK.millis());
+              return Verdict.ACK;
+            })
             .open();
     start(() -> consumer.ended().join());
   }
@@ -139,13 +138,12 @@ final class KeelProgram {
   }
 
   private Thread every(long millis, IntConsumer work) {
-    return start(
-        () -> {
-          for (int number = 0; !stopping; number++) {
-            work.accept(number);
-            Waiting.pause(Duration.ofMillis(millis * SLOWDOWN));
-          }
-        });
+    return start(() -> {
+      for (int number = 0; !stopping; number++) {
+        work.accept(number);
+        Waiting.pause(Duration.ofMillis(millis * SLOWDOWN));
+      }
+    });
   }
 
   private static Thread start(Runnable work) {

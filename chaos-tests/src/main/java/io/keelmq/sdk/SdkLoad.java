@@ -322,16 +322,15 @@ public final class SdkLoad implements AutoCloseable {
   /** Waits until each program has sent some more messages of each type. */
   public void awaitSends() {
     long nowMillis = InstantSource.system().millis();
-    programs.forEach(
-        (name, program) -> {
-          program.await("open", WITHIN);
-          for (String kind : SENDS) {
-            if (!Waiting.until(WITHIN, () -> program.verdict().hasSentAfter(kind, nowMillis))) {
-              throw new IllegalStateException(
-                  "%s made no progress with %s within %s".formatted(name, kind, WITHIN));
-            }
-          }
-        });
+    programs.forEach((name, program) -> {
+      program.await("open", WITHIN);
+      for (String kind : SENDS) {
+        if (!Waiting.until(WITHIN, () -> program.verdict().hasSentAfter(kind, nowMillis))) {
+          throw new IllegalStateException(
+              "%s made no progress with %s within %s".formatted(name, kind, WITHIN));
+        }
+      }
+    });
   }
 
   public void stopSending() {
@@ -377,23 +376,22 @@ public final class SdkLoad implements AutoCloseable {
     liteParents.forEach(topic -> stored.read(client, topic));
     var broken = new ArrayList<String>();
     var figures = new ArrayList<Json>();
-    programs.forEach(
-        (name, program) -> {
-          var copies = new HashMap<>(stored.of(prefix(name)));
-          if (name.endsWith(REMOTING_PYTHON)) {
-            // Each of its attempts has a new id.
-            copies.replaceAll((key, count) -> 1);
-          }
-          Result its =
-              judge(
-                  name,
-                  program.verdict(),
-                  copies,
-                  mustSucceed.apply(name),
-                  kind -> outages.apply(name, kind));
-          broken.addAll(its.broken());
-          figures.addAll(its.figures());
-        });
+    programs.forEach((name, program) -> {
+      var copies = new HashMap<>(stored.of(prefix(name)));
+      if (name.endsWith(REMOTING_PYTHON)) {
+        // Each of its attempts has a new id.
+        copies.replaceAll((key, count) -> 1);
+      }
+      Result its =
+          judge(
+              name,
+              program.verdict(),
+              copies,
+              mustSucceed.apply(name),
+              kind -> outages.apply(name, kind));
+      broken.addAll(its.broken());
+      figures.addAll(its.figures());
+    });
     return new Result(broken, figures);
   }
 

@@ -182,26 +182,24 @@ public final class SdkVerdict {
               + key
               + (stored.containsKey(key) ? ", which is in the log" : ""));
     }
-    readers.forEach(
-        (name, reader) -> {
-          if (!reader.owed.isEmpty()) {
-            all.add(
-                "the %s consumer missed %d acknowledged messages, such as %s"
-                    .formatted(name, reader.owed.size(), examples(reader.owed.stream().sorted())));
-          }
-        });
+    readers.forEach((name, reader) -> {
+      if (!reader.owed.isEmpty()) {
+        all.add(
+            "the %s consumer missed %d acknowledged messages, such as %s"
+                .formatted(name, reader.owed.size(), examples(reader.owed.stream().sorted())));
+      }
+    });
     pipelined.stream()
         .filter(key -> !stored.containsKey(key))
         .forEach(key -> all.add("acknowledged and not in the log: " + key));
     recalled.stream()
         .filter(arrived::containsKey)
         .forEach(key -> all.add("recalled and delivered: " + key));
-    stored.forEach(
-        (key, count) -> {
-          if (count > 1) {
-            all.add(key + " is in the log " + count + " times");
-          }
-        });
+    stored.forEach((key, count) -> {
+      if (count > 1) {
+        all.add(key + " is in the log " + count + " times");
+      }
+    });
     return all;
   }
 
@@ -228,11 +226,10 @@ public final class SdkVerdict {
     restarts.forEach(restarted::put);
     var failed = new Json();
     var examples = new Json();
-    failures.forEach(
-        (kind, all) -> {
-          failed.put(kind, all.size());
-          examples.putTexts(kind, examples(all.stream().map(Call::outcome)));
-        });
+    failures.forEach((kind, all) -> {
+      failed.put(kind, all.size());
+      examples.putTexts(kind, examples(all.stream().map(Call::outcome)));
+    });
     // Both times come from the clock of the same program.
     List<Long> deliveryMillis =
         begun.keySet().stream()

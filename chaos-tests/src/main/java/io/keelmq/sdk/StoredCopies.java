@@ -29,12 +29,11 @@ final class StoredCopies {
   /** How often each body was stored in the topics of a program. */
   Map<String, Integer> of(String program) {
     var counts = new HashMap<String, Integer>();
-    bodies.forEach(
-        (address, body) -> {
-          if (address.topic().startsWith(program + "-")) {
-            counts.merge(body, 1, Integer::sum);
-          }
-        });
+    bodies.forEach((address, body) -> {
+      if (address.topic().startsWith(program + "-")) {
+        counts.merge(body, 1, Integer::sum);
+      }
+    });
     return counts;
   }
 }

@@ -48,10 +48,9 @@ class LoadRunTest {
   @Test
   void reportsASenderThatDies() {
     try (LoadRun run =
-        run(
-            number -> {
-              throw new IllegalStateException("planted");
-            })) {
+        run(number -> {
+          throw new IllegalStateException("planted");
+        })) {
       run.start(1);
 
       assertTrue(run.drain(DEADLINE.toNanos()));

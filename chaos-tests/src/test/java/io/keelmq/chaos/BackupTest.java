@@ -255,9 +255,8 @@ class BackupTest {
             clusterId,
             new BackupRestorer.Layout(
                 second.brokers().stream()
-                    .map(
-                        node ->
-                            new Member(node.id(), node.raft().toString(), node.client().toString()))
+                    .map(node ->
+                        new Member(node.id(), node.raft().toString(), node.client().toString()))
                     .toList(),
                 Map.of(),
                 Set.of()));

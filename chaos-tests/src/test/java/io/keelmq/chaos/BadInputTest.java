@@ -81,20 +81,19 @@ class BadInputTest {
 
     ChaosResult result =
         new ChaosRun(options, new ChaosPlan("bad-input", seed, WorkloadOptions.light(), 100, 0))
-            .run(
-                faults -> {
-                  LocalCluster cluster = faults.cluster();
-                  faults.awaitMoreOks(50, PROGRESS);
-                  Map<Node, Long> pids = pids(cluster);
-                  try (var client = KeelClient.connect(cluster.endpoints())) {
-                    client.admin().createTopic(TOPIC, 4);
-                    cluster.brokers().forEach(this::refusesBadRequests);
-                    refusesInTheClient(client);
-                  }
-                  refusesOnTheCommandLine(cluster);
-                  bearsRubbish(faults, seed.random());
-                  assertEquals(pids, pids(cluster), "a process has ended");
-                });
+            .run(faults -> {
+              LocalCluster cluster = faults.cluster();
+              faults.awaitMoreOks(50, PROGRESS);
+              Map<Node, Long> pids = pids(cluster);
+              try (var client = KeelClient.connect(cluster.endpoints())) {
+                client.admin().createTopic(TOPIC, 4);
+                cluster.brokers().forEach(this::refusesBadRequests);
+                refusesInTheClient(client);
+              }
+              refusesOnTheCommandLine(cluster);
+              bearsRubbish(faults, seed.random());
+              assertEquals(pids, pids(cluster), "a process has ended");
+            });
 
     System.out.println(result.text() + "\n" + String.join("\n", report));
     assertTrue(result.holds(), result::text);

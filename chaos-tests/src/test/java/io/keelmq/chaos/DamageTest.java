@@ -85,15 +85,14 @@ class DamageTest {
 
     ChaosResult result =
         new ChaosRun(options, plan)
-            .run(
-                faults -> {
-                  faults.awaitMoreOks(600, PROGRESS);
-                  refusesAtStart(faults);
-                  refusesFolderInUse(faults);
-                  comesBackWithoutItsMemory(faults);
-                  comesBackWhenASealedSegmentIsReadThatIsDamaged(faults);
-                  comesBackWhenItsStateIsAnother(faults);
-                });
+            .run(faults -> {
+              faults.awaitMoreOks(600, PROGRESS);
+              refusesAtStart(faults);
+              refusesFolderInUse(faults);
+              comesBackWithoutItsMemory(faults);
+              comesBackWhenASealedSegmentIsReadThatIsDamaged(faults);
+              comesBackWhenItsStateIsAnother(faults);
+            });
 
     System.out.println(result.text() + "\n" + String.join("\n", report));
     assertTrue(result.holds(), result::text);

@@ -33,7 +33,7 @@ public record DataFolder(Path path) {
 
   public Path activeSegment() {
     List<Path> all = segments();
-    return all.get(all.size() - 1);
+    return all.getLast();
   }
 
   public Path firstMeta() {

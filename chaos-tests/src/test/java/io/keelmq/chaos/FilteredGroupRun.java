@@ -93,19 +93,18 @@ final class FilteredGroupRun {
         .openTimeout(PROGRESS)
         .closeTimeout(PROGRESS)
         .concurrency(2)
-        .listener(
-            message -> {
-              int number = message.body().getInt();
-              if (!message.tag().equals("t" + tag) || number % TAGS != tag) {
-                astray.incrementAndGet();
-              }
-              if (deliveries.incrementAndGet(number) == 1) {
-                delivered.incrementAndGet();
-              } else {
-                duplicates.incrementAndGet();
-              }
-              return Verdict.ACK;
-            })
+        .listener(message -> {
+          int number = message.body().getInt();
+          if (!message.tag().equals("t" + tag) || number % TAGS != tag) {
+            astray.incrementAndGet();
+          }
+          if (deliveries.incrementAndGet(number) == 1) {
+            delivered.incrementAndGet();
+          } else {
+            duplicates.incrementAndGet();
+          }
+          return Verdict.ACK;
+        })
         .open();
   }
 
@@ -115,12 +114,11 @@ final class FilteredGroupRun {
         ByteBuffer body = ByteBuffer.allocate(Math.max(Integer.BYTES, bodyBytes)).putInt(0, i);
         producer
             .send(OutgoingMessage.builder(TOPIC).tag("t" + i % TAGS).body(body).build())
-            .whenComplete(
-                (receipt, failure) -> {
-                  if (failure != null) {
-                    notSent.incrementAndGet();
-                  }
-                });
+            .whenComplete((receipt, failure) -> {
+              if (failure != null) {
+                notSent.incrementAndGet();
+              }
+            });
       }
       producer.flush(PROGRESS);
     }
@@ -191,15 +189,14 @@ final class FilteredGroupRun {
         () -> {
           outstanding[0] =
               describe(client).getQueuesList().stream()
-                  .mapToLong(
-                      queue ->
-                          queue.getEndOffset()
-                              - queue.getCursorOffset()
-                              + queue.getLeased()
-                              + queue.getReady()
-                              + queue.getWaiting()
-                              + queue.getUnclaimed()
-                              + queue.getSkipped())
+                  .mapToLong(queue ->
+                      queue.getEndOffset()
+                          - queue.getCursorOffset()
+                          + queue.getLeased()
+                          + queue.getReady()
+                          + queue.getWaiting()
+                          + queue.getUnclaimed()
+                          + queue.getSkipped())
                   .sum();
           return outstanding[0] == 0;
         });

@@ -66,11 +66,10 @@ class GroupRateTest {
           .consumer()
           .group("bank")
           .topic("pay")
-          .listener(
-              message -> {
-                received.add(message.queue() + "/" + message.offset());
-                return Verdict.ACK;
-              })
+          .listener(message -> {
+            received.add(message.queue() + "/" + message.offset());
+            return Verdict.ACK;
+          })
           .open();
       Progress.until(received::size, count -> count >= MESSAGES / 4);
       client.admin().transferLeadership("g0", nodes.get(2));

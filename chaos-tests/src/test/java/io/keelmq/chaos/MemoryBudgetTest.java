@@ -69,21 +69,20 @@ class MemoryBudgetTest {
 
     ChaosResult result =
         new ChaosRun(options, plan)
-            .run(
-                faults -> {
-                  LocalCluster cluster = faults.cluster();
-                  var pids = new TreeMap<String, Long>();
-                  cluster.brokers().forEach(node -> pids.put(node.id(), cluster.pid(node)));
-                  faults.awaitMoreOks(LARGE_MESSAGES, Duration.ofMinutes(5));
-                  for (Node node : cluster.brokers()) {
-                    assertEquals(
-                        pids.get(node.id()),
-                        cluster.pid(node),
-                        () -> node.id() + " died: " + String.join("\n", cluster.tail(node, 20)));
-                    peaks.put(node.id(), OpsProbe.metric(node, PEAK, "share=\"batches\""));
-                    assertEquals(0, OpsProbe.metric(node, "keelmq_last_exit_out_of_memory"));
-                  }
-                });
+            .run(faults -> {
+              LocalCluster cluster = faults.cluster();
+              var pids = new TreeMap<String, Long>();
+              cluster.brokers().forEach(node -> pids.put(node.id(), cluster.pid(node)));
+              faults.awaitMoreOks(LARGE_MESSAGES, Duration.ofMinutes(5));
+              for (Node node : cluster.brokers()) {
+                assertEquals(
+                    pids.get(node.id()),
+                    cluster.pid(node),
+                    () -> node.id() + " died: " + String.join("\n", cluster.tail(node, 20)));
+                peaks.put(node.id(), OpsProbe.metric(node, PEAK, "share=\"batches\""));
+                assertEquals(0, OpsProbe.metric(node, "keelmq_last_exit_out_of_memory"));
+              }
+            });
 
     System.out.printf(
         Locale.ROOT, "%s%nlarge messages: most without a receipt %s%n", result.text(), peaks);
@@ -105,21 +104,19 @@ class MemoryBudgetTest {
 
     ChaosResult result =
         new ChaosRun(options, plan)
-            .run(
-                faults -> {
-                  LocalCluster cluster = faults.cluster();
-                  cluster.brokers().forEach(node -> pids.put(node.id(), cluster.pid(node)));
-                  slowFollower(faults, inFlight);
-                  for (Node node : cluster.brokers()) {
-                    assertEquals(
-                        pids.get(node.id()),
-                        cluster.pid(node),
-                        () -> node.id() + " died: " + String.join("\n", cluster.tail(node, 20)));
-                    peaks.put(
-                        node.id(),
-                        ProcessStatus.peakResidentBytes(cluster.pid(node)).orElse(0) >> 20);
-                  }
-                });
+            .run(faults -> {
+              LocalCluster cluster = faults.cluster();
+              cluster.brokers().forEach(node -> pids.put(node.id(), cluster.pid(node)));
+              slowFollower(faults, inFlight);
+              for (Node node : cluster.brokers()) {
+                assertEquals(
+                    pids.get(node.id()),
+                    cluster.pid(node),
+                    () -> node.id() + " died: " + String.join("\n", cluster.tail(node, 20)));
+                peaks.put(
+                    node.id(), ProcessStatus.peakResidentBytes(cluster.pid(node)).orElse(0) >> 20);
+              }
+            });
 
     System.out.printf(
         Locale.ROOT,

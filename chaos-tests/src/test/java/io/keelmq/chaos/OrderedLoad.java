@@ -87,15 +87,13 @@ final class OrderedLoad implements AutoCloseable {
         .consumer()
         .group(GROUP)
         .topic(TOPIC)
-        .listener(
-            message -> {
-              consumed
-                  .computeIfAbsent(
-                      message.messageGroup(),
-                      key -> Collections.synchronizedSet(new LinkedHashSet<>()))
-                  .add(Integer.valueOf(message.bodyText()));
-              return Verdict.ACK;
-            })
+        .listener(message -> {
+          consumed
+              .computeIfAbsent(
+                  message.messageGroup(), key -> Collections.synchronizedSet(new LinkedHashSet<>()))
+              .add(Integer.valueOf(message.bodyText()));
+          return Verdict.ACK;
+        })
         .open();
   }
 

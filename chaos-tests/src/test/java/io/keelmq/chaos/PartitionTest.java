@@ -60,73 +60,66 @@ class PartitionTest {
   @Test
   @Tag("cluster")
   void aLeaderWithOneWayLossIsReplaced() {
-    keepsItsPromises(
-        deaf -> {
-          replaces(deaf, toEach(deaf, other -> Cut.oneWay(other, deaf)));
-          Node mute = cluster.leader();
-          replaces(mute, toEach(mute, other -> Cut.oneWay(mute, other)));
-        });
+    keepsItsPromises(deaf -> {
+      replaces(deaf, toEach(deaf, other -> Cut.oneWay(other, deaf)));
+      Node mute = cluster.leader();
+      replaces(mute, toEach(mute, other -> Cut.oneWay(mute, other)));
+    });
   }
 
   /** The follower that is left out stands for election, and the other one hears both. */
   @Test
   @Tag("cluster")
   void aLeaderThatReachesOneFollowerContinues() {
-    keepsItsPromises(
-        leader -> {
-          Node apart = others(leader).get(0);
-          cut(Cut.between(leader, apart));
-          faults.await(apart.id() + " misses its leader", PROGRESS, () -> !isReady(apart));
-          // Several election timeouts pass during these sends.
-          awaitSends(6 * SENDS);
-          heal();
-        });
+    keepsItsPromises(leader -> {
+      Node apart = others(leader).get(0);
+      cut(Cut.between(leader, apart));
+      faults.await(apart.id() + " misses its leader", PROGRESS, () -> !isReady(apart));
+      // Several election timeouts pass during these sends.
+      awaitSends(6 * SENDS);
+      heal();
+    });
   }
 
   @Test
   @Tag("cluster")
   void linksThatAreResetAgainAndAgainLoseNothing() {
-    keepsItsPromises(
-        first -> {
-          for (int round = 0; round < 2; round++) {
-            Node leader = cluster.leader();
-            replaces(leader, Cut.around(leader).withReset());
-            for (Node node : cluster.nodes()) {
-              cut(Cut.clientsTo(node).withReset());
-            }
-            heal();
-          }
-        });
+    keepsItsPromises(first -> {
+      for (int round = 0; round < 2; round++) {
+        Node leader = cluster.leader();
+        replaces(leader, Cut.around(leader).withReset());
+        for (Node node : cluster.nodes()) {
+          cut(Cut.clientsTo(node).withReset());
+        }
+        heal();
+      }
+    });
   }
 
   /** The leader stores what it receives, so the producer's repeats must be recognized. */
   @Test
   @Tag("cluster")
   void sendsWhoseAnswersAreLostAreStoredOnce() {
-    keepsItsPromises(
-        leader -> {
-          cut(Cut.toClients(leader));
-          awaitSends(4 * SENDS);
-          heal();
-        });
+    keepsItsPromises(leader -> {
+      cut(Cut.toClients(leader));
+      awaitSends(4 * SENDS);
+      heal();
+    });
   }
 
   /** The last routes that the clients get have only the old leader. */
   @Test
   @Tag("cluster")
   void runningClientsNeedNoNameServerForAnElection() {
-    keepsItsPromises(
-        leader -> {
-          others(leader).forEach(follower -> cut(Cut.around(follower).only(Link.NAME_SERVER)));
-          faults.await(
-              "the followers leave the routes",
-              PROGRESS,
-              () ->
-                  cluster.nameServers().stream()
-                      .allMatch(server -> reportingReplicas(server) == 1));
-          cluster.nameServers().forEach(server -> cut(Cut.around(server)));
-          replaces(leader, Cut.around(leader).only(Link.RAFT));
-        });
+    keepsItsPromises(leader -> {
+      others(leader).forEach(follower -> cut(Cut.around(follower).only(Link.NAME_SERVER)));
+      faults.await(
+          "the followers leave the routes",
+          PROGRESS,
+          () -> cluster.nameServers().stream().allMatch(server -> reportingReplicas(server) == 1));
+      cluster.nameServers().forEach(server -> cut(Cut.around(server)));
+      replaces(leader, Cut.around(leader).only(Link.RAFT));
+    });
   }
 
   /** The planted fault: a broker that cannot confirm a read repeats its last answer. */
@@ -175,18 +168,17 @@ class PartitionTest {
                 cluster,
                 new ChaosPlan("early", seed, workload, SENDS, 1)
                     .withDeadlines(READ, LocalCluster.START_DEADLINE))
-            .run(
-                given -> {
-                  faults = given;
-                  awaitSends(SENDS);
-                  Node leader = cluster.leader();
-                  FalseQuorum.plant(leader.raftPort());
-                  cut(Cut.around(leader).only(Link.RAFT));
-                  awaitAnotherLeader(leader);
-                  cluster.wipe(leader, Duration.ZERO);
-                  cluster.network().heal();
-                  cluster.awaitVoter(leader, PROGRESS);
-                });
+            .run(given -> {
+              faults = given;
+              awaitSends(SENDS);
+              Node leader = cluster.leader();
+              FalseQuorum.plant(leader.raftPort());
+              cut(Cut.around(leader).only(Link.RAFT));
+              awaitAnotherLeader(leader);
+              cluster.wipe(leader, Duration.ZERO);
+              cluster.network().heal();
+              cluster.awaitVoter(leader, PROGRESS);
+            });
 
     assertTrue(result.goneMessages() > 0, "the checks did not detect the loss: " + result.text());
     assertTrue(result.broken().contains("NoAckedLoss"), result::text);
@@ -206,20 +198,19 @@ class PartitionTest {
       Function<ReplicaAccess, OptionalLong> read,
       Consumer<Node> withLeader) {
     return new ChaosRun(cluster, new ChaosPlan("partition", seed, workload, 2 * SENDS, 1))
-        .run(
-            given -> {
-              faults = given;
-              reads = new FreshReads(cluster.brokers(), given::oks, read);
-              try {
-                reads.start();
-                awaitProgress();
-                withLeader.accept(cluster.leader());
-              } finally {
-                reads.close();
-                cluster.network().heal();
-                reads.staleReads().forEach(given::problem);
-              }
-            });
+        .run(given -> {
+          faults = given;
+          reads = new FreshReads(cluster.brokers(), given::oks, read);
+          try {
+            reads.start();
+            awaitProgress();
+            withLeader.accept(cluster.leader());
+          } finally {
+            reads.close();
+            cluster.network().heal();
+            reads.staleReads().forEach(given::problem);
+          }
+        });
   }
 
   private static double reportingReplicas(Node nameServer) {

@@ -58,12 +58,11 @@ final class PlainConsumer implements AutoCloseable {
                 .setInvisibleDuration(Duration.newBuilder().setSeconds(INVISIBLE_SECONDS))
                 .setLongPollingTimeout(Duration.newBuilder().setSeconds(POLL_SECONDS))
                 .build())
-        .forEachRemaining(
-            answer -> {
-              if (answer.hasMessage()) {
-                messages.add(answer.getMessage());
-              }
-            });
+        .forEachRemaining(answer -> {
+          if (answer.hasMessage()) {
+            messages.add(answer.getMessage());
+          }
+        });
     return messages;
   }
 

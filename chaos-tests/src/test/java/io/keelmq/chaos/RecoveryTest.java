@@ -236,12 +236,11 @@ class RecoveryTest {
     Progress.until(
         () ->
             client.admin().clusterStatus().groups().stream()
-                .map(
-                    group ->
-                        group.replicas().stream()
-                            .map(replica -> replica.status().map(each -> each.getAppliedIndex()))
-                            .distinct()
-                            .toList())
+                .map(group ->
+                    group.replicas().stream()
+                        .map(replica -> replica.status().map(each -> each.getAppliedIndex()))
+                        .distinct()
+                        .toList())
                 .toList(),
         groups -> groups.stream().allMatch(indexes -> indexes.size() == 1));
   }

@@ -66,11 +66,10 @@ class RollingRestartTest {
 
     ChaosResult result =
         new ChaosRun(CLUSTERS.create(TestClusters.PATIENT).start(), plan)
-            .run(
-                faults -> {
-                  restartAll(faults, roles);
-                  askTheDoctor(faults);
-                });
+            .run(faults -> {
+              restartAll(faults, roles);
+              askTheDoctor(faults);
+            });
 
     System.out.println(result.text());
     assertTrue(result.holds(), result::text);

@@ -54,11 +54,10 @@ class SlowLeaderDiskTest {
       await("another broker leads")
           .atMost(Duration.ofMinutes(1))
           .pollInSameThread()
-          .until(
-              () -> {
-                assertEquals(0, send(client));
-                return !cluster.leader().equals(slow);
-              });
+          .until(() -> {
+            assertEquals(0, send(client));
+            return !cluster.leader().equals(slow);
+          });
     }
     var page = new OpsPage(cluster.metrics(slow).text().lines().toList(), 0, 0);
     assertTrue(page.sum("keelmq_log_recent_force_seconds").orElseThrow() >= SLOW.toMillis() / 2e3);

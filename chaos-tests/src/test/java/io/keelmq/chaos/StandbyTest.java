@@ -232,11 +232,10 @@ class StandbyTest {
     String here =
         ADDRESS
             .matcher(command)
-            .replaceAll(
-                address -> {
-                  Node node = cluster.node("n" + address.group(1));
-                  return (address.group(2).equals("8081") ? node.client() : node.raft()).toString();
-                });
+            .replaceAll(address -> {
+              Node node = cluster.node("n" + address.group(1));
+              return (address.group(2).equals("8081") ? node.client() : node.raft()).toString();
+            });
     return CommandRun.at(
         cluster.endpoints(),
         List.of(here.split(" +")).stream()

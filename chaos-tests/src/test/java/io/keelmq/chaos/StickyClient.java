@@ -177,10 +177,9 @@ final class StickyClient implements AutoCloseable {
       }
       List<EquivalentAddressGroup> addresses =
           Arrays.stream(target.getPath().substring(1).split(",", -1))
-              .map(
-                  port ->
-                      new EquivalentAddressGroup(
-                          new InetSocketAddress(Node.HOST, Integer.parseInt(port))))
+              .map(port ->
+                  new EquivalentAddressGroup(
+                      new InetSocketAddress(Node.HOST, Integer.parseInt(port))))
               .toList();
       return new NameResolver() {
         @Override

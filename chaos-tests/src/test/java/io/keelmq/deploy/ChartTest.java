@@ -96,7 +96,8 @@ class ChartTest {
         """
         { podLabels: { team: shop }, podAnnotations: { note: "a: b" }, priorityClassName: high,
           env: [{ name: TZ, value: UTC }], volumes: [{ name: own, emptyDir: {} }],
-          volumeMounts: [{ name: own, mountPath: /own }], podSecurityContext: { runAsUser: 7 } }"""
+          volumeMounts: [{ name: own, mountPath: /own }], podSecurityContext: { runAsUser: 7 } }\
+        """
             .replace('\n', ' ');
     Path values =
         Files.writeString(

@@ -114,17 +114,17 @@ final class Installation {
     Stream<String> rules =
         Stream.of("Topic:*", "Group:*")
             .filter(any -> isProduction)
-            .map(
-                resource ->
-                    "{rule: '%s', user: %s, actions: [Pub, Sub]}"
-                        .formatted(resource, Secrets.APPLICATION));
+            .map(resource ->
+                "{rule: '%s', user: %s, actions: [Pub, Sub]}"
+                    .formatted(resource, Secrets.APPLICATION));
     Files.writeString(
         folder.resolve("values.yaml"),
         """
         image: %s
         backup: { claim: backups, schedule: 0 0 29 2 *, keep: 1 }
         definitions: %s
-        %s"""
+        %s\
+        """
             .formatted(
                 kubernetes.image(),
                 Stream.concat(programs.stream().flatMap(Program::definitions), rules).toList(),

@@ -150,9 +150,8 @@ class KubernetesTest {
         onBoth(this::backUpAndRestore);
         say("restored");
       }
-      onBoth(
-          release ->
-              broken.addAll(release.load.judge(release::bodies, outages, release.balancerStops())));
+      onBoth(release ->
+          broken.addAll(release.load.judge(release::bodies, outages, release.balancerStops())));
       assertEquals(List.of(), broken);
     } finally {
       onBoth(this::remove);
@@ -171,17 +170,16 @@ class KubernetesTest {
   private void install() throws Exception {
     List<Program> programs =
         List.of(Program.javaSdk(), Program.javaRemoting(), Program.go("go", "go"));
-    onBoth(
-        release -> {
-          release.prepare(
-              nodes.get(0), Stream.concat(programs.stream(), Stream.of(visitor(release))).toList());
-          addresses.put(release, release.install());
-          say(release.namespace + " is installed");
-          findStackTraces(release, "install");
-          for (Program program : programs) {
-            release.load.start(program, addresses.get(release));
-          }
-        });
+    onBoth(release -> {
+      release.prepare(
+          nodes.get(0), Stream.concat(programs.stream(), Stream.of(visitor(release))).toList());
+      addresses.put(release, release.install());
+      say(release.namespace + " is installed");
+      findStackTraces(release, "install");
+      for (Program program : programs) {
+        release.load.start(program, addresses.get(release));
+      }
+    });
     awaitWork("install");
     onBoth(this::consultDoctor);
   }
@@ -232,17 +230,15 @@ class KubernetesTest {
     releases.forEach(release -> waiting.put(release, release.brokerOn(drained)));
     kubernetes.kubectl().run(DRAIN + drained);
     var running = new ConcurrentHashMap<Installation, Map<String, String>>();
-    onBoth(
-        release -> {
-          release.kubectl.run("delete job keelmq-setup --cascade=foreground");
-          running.put(release, others(release, waiting.get(release)));
-        });
+    onBoth(release -> {
+      release.kubectl.run("delete job keelmq-setup --cascade=foreground");
+      running.put(release, others(release, waiting.get(release)));
+    });
     CompletableFuture<Void> upgrades = startOnBoth(release -> restartAll(release, "second"));
-    onBoth(
-        release -> {
-          release.awaitSetupLine("waiting for " + waiting.get(release) + " to become ready");
-          assertEquals(running.get(release), others(release, waiting.get(release)));
-        });
+    onBoth(release -> {
+      release.awaitSetupLine("waiting for " + waiting.get(release) + " to become ready");
+      assertEquals(running.get(release), others(release, waiting.get(release)));
+    });
     say("the upgrades wait for " + drained);
     kubernetes.kubectl().run("uncordon " + drained);
     upgrades.join();
@@ -300,25 +296,23 @@ class KubernetesTest {
   /** The machine of both leaders is silent until Kubernetes has noticed it. */
   private void silenceLeaders() {
     String silent = nodes.get(2);
-    onBoth(
-        release -> {
-          String broker = release.brokerOn(silent);
-          if (!release.leader().equals(broker)) {
-            release.keelmq("keelmq-0").run("cluster transfer --group g0 --to " + broker);
-          }
-        });
+    onBoth(release -> {
+      String broker = release.brokerOn(silent);
+      if (!release.leader().equals(broker)) {
+        release.keelmq("keelmq-0").run("cluster transfer --group g0 --to " + broker);
+      }
+    });
     long silencedMillis = System.currentTimeMillis();
     kubernetes.silence().run(silent);
     long afterMillis = System.currentTimeMillis();
     try {
       kubernetes.kubectl().run("wait --for condition=Ready=Unknown --timeout 5m node/" + silent);
-      onBoth(
-          release -> {
-            say(release.namespace + " beside a silent node: " + release.load.progress(afterMillis));
-            Commands keelmq = release.keelmq(release.brokerOn(nodes.get(0)));
-            keelmq.run("topic create silence --timeout 1m");
-            keelmq.run("send --topic silence anchor --timeout 1m");
-          });
+      onBoth(release -> {
+        say(release.namespace + " beside a silent node: " + release.load.progress(afterMillis));
+        Commands keelmq = release.keelmq(release.brokerOn(nodes.get(0)));
+        keelmq.run("topic create silence --timeout 1m");
+        keelmq.run("send --topic silence anchor --timeout 1m");
+      });
     } finally {
       kubernetes.resume().run(silent);
     }
@@ -382,12 +376,11 @@ class KubernetesTest {
 
   private void awaitWork(String after) {
     long nowMillis = System.currentTimeMillis();
-    onBoth(
-        release -> {
-          release.load.awaitWork(nowMillis);
-          release.load.logFailures();
-          say(release.namespace + " after " + after + ": " + release.load.progress(nowMillis));
-        });
+    onBoth(release -> {
+      release.load.awaitWork(nowMillis);
+      release.load.logFailures();
+      say(release.namespace + " after " + after + ": " + release.load.progress(nowMillis));
+    });
   }
 
   private void onBoth(Action action) {
@@ -397,10 +390,9 @@ class KubernetesTest {
   private CompletableFuture<Void> startOnBoth(Action action) {
     return CompletableFuture.allOf(
         releases.stream()
-            .map(
-                release ->
-                    CompletableFuture.runAsync(
-                        () -> run(action, release), task -> new Thread(task).start()))
+            .map(release ->
+                CompletableFuture.runAsync(
+                    () -> run(action, release), task -> new Thread(task).start()))
             .toArray(CompletableFuture<?>[]::new));
   }
 

@@ -188,11 +188,10 @@ final class EmbeddedNodes implements NodeRunner {
 
   private void inParallel(Collection<Node> each, Consumer<EmbeddedNode> step) {
     each.stream()
-        .map(
-            node ->
-                CompletableFuture.runAsync(
-                    () -> step.accept(machine(node)),
-                    task -> new Thread(task, "end-" + node.id()).start()))
+        .map(node ->
+            CompletableFuture.runAsync(
+                () -> step.accept(machine(node)),
+                task -> new Thread(task, "end-" + node.id()).start()))
         .toList()
         .forEach(CompletableFuture::join);
   }

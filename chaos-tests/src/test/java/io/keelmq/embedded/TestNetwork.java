@@ -97,7 +97,7 @@ public final class TestNetwork implements AutoCloseable {
         return relayTo(source, address, relay -> !relay.isBroken());
       }
 
-      /** A frozen relay accepts connections, so that they can continue when the cut ends. */
+      // A frozen relay accepts connections, so that they can continue when the cut ends.
       @Override
       public InetSocketAddress routeProbe(InetSocketAddress address) {
         return relayTo(source, address, Relay::carriesPackets);

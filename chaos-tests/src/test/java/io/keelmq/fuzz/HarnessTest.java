@@ -81,11 +81,10 @@ class HarnessTest {
     assertFinds(
         "no result within",
         () ->
-            fuzz.text(
-                text -> {
-                  new CountDownLatch(text.equals("a") ? 0 : 1).await();
-                  return text;
-                }));
+            fuzz.text(text -> {
+              new CountDownLatch(text.equals("a") ? 0 : 1).await();
+              return text;
+            }));
   }
 
   @Test

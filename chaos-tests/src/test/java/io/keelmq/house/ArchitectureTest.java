@@ -321,15 +321,15 @@ class ArchitectureTest {
   private static final Pattern OWN_TIME =
       Pattern.compile(
           """
-      \\bSystem (\\.|::) (nanoTime|currentTimeMillis)
-      | \\b(Instant|\\w*Date|\\w*Time) (\\.|::) now\\b | \\b(Clock|InstantSource)\\.system
-      | \\bgetSystemTicker | \\bwithDeadlineAfter | \\bDeadline\\.after\\([^;]*?SECONDS\\)
-      | \\bScheduler\\.SYSTEM | \\bSystemScheduler\\b | \\bTicks\\.repeat
-      | \\b(Executors|Daemons|ForkJoinPool)\\b | \\bThread (::new|\\.of)
-      | \\b(new|extends) \\s+ (Thread|Timer|\\w*ThreadPoolExecutor)\\b
-      | \\b(Thread|[A-Z]+S)\\.sleep | \\bLockSupport\\.park
-      | \\b(orTimeout|completeOnTimeout|delayedExecutor)\\b
-      """,
+          \\bSystem (\\.|::) (nanoTime|currentTimeMillis)
+          | \\b(Instant|\\w*Date|\\w*Time) (\\.|::) now\\b | \\b(Clock|InstantSource)\\.system
+          | \\bgetSystemTicker | \\bwithDeadlineAfter | \\bDeadline\\.after\\([^;]*?SECONDS\\)
+          | \\bScheduler\\.SYSTEM | \\bSystemScheduler\\b | \\bTicks\\.repeat
+          | \\b(Executors|Daemons|ForkJoinPool)\\b | \\bThread (::new|\\.of)
+          | \\b(new|extends) \\s+ (Thread|Timer|\\w*ThreadPoolExecutor)\\b
+          | \\b(Thread|[A-Z]+S)\\.sleep | \\bLockSupport\\.park
+          | \\b(orTimeout|completeOnTimeout|delayedExecutor)\\b
+          """,
           Pattern.COMMENTS);
 
   /** The classes that may use them. */
@@ -378,12 +378,11 @@ class ArchitectureTest {
 
   private static List<String> againstParts(Map<String, Set<String>> arrows) {
     var broken = new ArrayList<String>();
-    arrows.forEach(
-        (from, targets) ->
-            targets.stream()
-                .filter(to -> to.startsWith("broker") && !part(to).equals(part(from)))
-                .filter(to -> !PARTS.getOrDefault(part(from), Set.of()).contains(part(to)))
-                .forEach(to -> broken.add(from + " -> " + to)));
+    arrows.forEach((from, targets) ->
+        targets.stream()
+            .filter(to -> to.startsWith("broker") && !part(to).equals(part(from)))
+            .filter(to -> !PARTS.getOrDefault(part(from), Set.of()).contains(part(to)))
+            .forEach(to -> broken.add(from + " -> " + to)));
     return broken;
   }
 
@@ -403,12 +402,11 @@ class ArchitectureTest {
   private static List<String> acrossProtocols(Map<String, Set<String>> arrows) {
     var broken = new ArrayList<String>();
     for (String protocol : List.of(".rocketmq", ".remoting")) {
-      arrows.forEach(
-          (from, targets) ->
-              targets.stream()
-                  .filter(to -> to.startsWith("broker.") && to.contains(protocol))
-                  .filter(to -> !from.contains(protocol))
-                  .forEach(to -> broken.add(from + " -> " + to)));
+      arrows.forEach((from, targets) ->
+          targets.stream()
+              .filter(to -> to.startsWith("broker.") && to.contains(protocol))
+              .filter(to -> !from.contains(protocol))
+              .forEach(to -> broken.add(from + " -> " + to)));
     }
     return broken;
   }
@@ -419,7 +417,7 @@ class ArchitectureTest {
       var reached = new TreeSet<String>();
       var next = new ArrayList<>(arrowsFrom(start));
       while (!next.isEmpty()) {
-        String name = next.remove(next.size() - 1);
+        String name = next.removeLast();
         if (reached.add(name)) {
           next.addAll(arrowsFrom(name));
         }
@@ -443,10 +441,9 @@ class ArchitectureTest {
     Set<String> openers =
         sources.stream()
             .filter(source -> within(source.packageName()).equals("client"))
-            .filter(
-                source ->
-                    source.imports().stream()
-                        .anyMatch(name -> CLIENT_INTERNALS.contains(within(ourPackage(name)))))
+            .filter(source ->
+                source.imports().stream()
+                    .anyMatch(name -> CLIENT_INTERNALS.contains(within(ourPackage(name)))))
             .map(ArchitectureTest::className)
             .collect(Collectors.toSet());
     assertTrue(openers.contains("io.keelmq.client.KeelClient"), openers.toString());
@@ -585,12 +582,11 @@ class ArchitectureTest {
           && !imported.startsWith("com.google.protobuf.")) {
         broken.add(source.name() + ": the state machine imports " + imported);
       } else {
-        LIBRARIES.forEach(
-            (library, allowed) -> {
-              if (imported.startsWith(library) && !allowed.contains(from)) {
-                broken.add(source.name() + ": " + from + " -> " + imported);
-              }
-            });
+        LIBRARIES.forEach((library, allowed) -> {
+          if (imported.startsWith(library) && !allowed.contains(from)) {
+            broken.add(source.name() + ": " + from + " -> " + imported);
+          }
+        });
       }
     }
     return broken;

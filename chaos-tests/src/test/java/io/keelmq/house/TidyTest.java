@@ -195,12 +195,11 @@ class TidyTest {
 
   private static List<String> banned(Source source) {
     var found = new ArrayList<String>();
-    BANNED.forEach(
-        (word, allowed) -> {
-          if (allowed.stream().noneMatch(name -> source.name().endsWith("/" + name))) {
-            found.addAll(lines(source, Pattern.compile(word, Pattern.LITERAL)));
-          }
-        });
+    BANNED.forEach((word, allowed) -> {
+      if (allowed.stream().noneMatch(name -> source.name().endsWith("/" + name))) {
+        found.addAll(lines(source, Pattern.compile(word, Pattern.LITERAL)));
+      }
+    });
     return found;
   }
 

@@ -18,10 +18,8 @@ class NodeLauncherTest {
         List.of("12033", "12036", "12039"),
         nodes.stream()
             .filter(Node::isBroker)
-            .map(
-                node ->
-                    NodeLauncher.settings(Path.of("."), node, nodes, Map.of(key, "{port}"))
-                        .get(key))
+            .map(node ->
+                NodeLauncher.settings(Path.of("."), node, nodes, Map.of(key, "{port}")).get(key))
             .toList());
   }
 }

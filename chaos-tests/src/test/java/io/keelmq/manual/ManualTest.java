@@ -258,11 +258,10 @@ class ManualTest {
 
   private static List<String> unnamedColumns(List<Page> pages) {
     return pages.stream()
-        .flatMap(
-            page ->
-                page.tableHeaders().stream()
-                    .filter(header -> header.matches(".*\\| *\\|.*"))
-                    .map(header -> page.name() + ": " + header))
+        .flatMap(page ->
+            page.tableHeaders().stream()
+                .filter(header -> header.matches(".*\\| *\\|.*"))
+                .map(header -> page.name() + ": " + header))
         .toList();
   }
 

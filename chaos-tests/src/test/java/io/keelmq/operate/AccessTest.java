@@ -96,11 +96,10 @@ class AccessTest {
       shop.consumer()
           .group("shop-g")
           .topic("shop-t")
-          .listener(
-              message -> {
-                received.complete(message.bodyText());
-                return Verdict.ACK;
-              })
+          .listener(message -> {
+            received.complete(message.bodyText());
+            return Verdict.ACK;
+          })
           .open();
 
       assertEquals("anchor", received.orTimeout(2, TimeUnit.MINUTES).join());
@@ -174,17 +173,15 @@ class AccessTest {
       assertThrows(RequestRejected.class, () -> old.admin().topics());
       eventually(() -> assertEquals(1, next.admin().topics().size()));
       for (Node broker : cluster.brokers()) {
-        eventually(
-            () ->
-                assertEquals(
-                    2,
-                    Files.readAllLines(cluster.logFile(broker)).stream()
-                        .filter(
-                            line ->
-                                line.contains(
-                                    "certificate loaded file=" + setup.file(broker.id() + ".crt")))
-                        .limit(2)
-                        .count()));
+        eventually(() ->
+            assertEquals(
+                2,
+                Files.readAllLines(cluster.logFile(broker)).stream()
+                    .filter(line ->
+                        line.contains(
+                            "certificate loaded file=" + setup.file(broker.id() + ".crt")))
+                    .limit(2)
+                    .count()));
       }
     }
   }
@@ -228,11 +225,10 @@ class AccessTest {
       slow.consumer()
           .group("slow-g")
           .topic("slow-t")
-          .listener(
-              message -> {
-                offsets.add(message.offset());
-                return Verdict.ACK;
-              })
+          .listener(message -> {
+            offsets.add(message.offset());
+            return Verdict.ACK;
+          })
           .open();
       eventually(() -> assertTrue(offsets.size() >= 100));
 
@@ -254,18 +250,15 @@ class AccessTest {
           () -> assertHas(failureOfSend(second), "User:full has reached its quota connections=1"));
 
       quota(Quota.newBuilder().setSubject("User:full").setConnections(0).setStorageBytes(10_000));
-      eventually(
-          () ->
-              assertHas(
-                  failureOfSend(full), "User:full has reached its quota storage_bytes=10000"));
+      eventually(() ->
+          assertHas(failureOfSend(full), "User:full has reached its quota storage_bytes=10000"));
       assertTrue(
           root.admin().quotaUse().values().stream()
               .flatMap(List::stream)
-              .anyMatch(
-                  use ->
-                      use.getSubject().equals("User:full")
-                          && use.getUsed() >= 20_000
-                          && use.getRefused() > 0));
+              .anyMatch(use ->
+                  use.getSubject().equals("User:full")
+                      && use.getUsed() >= 20_000
+                      && use.getRefused() > 0));
     }
   }
 
@@ -284,13 +277,12 @@ class AccessTest {
         keelmq("acl list cli -o json"),
         "{\"user\":\"cli\",\"resource\":\"Topic:cli-*\",\"actions\":[\"Pub\",\"Sub\"],\"from\":[\"127.0.0.0/8\"],\"decision\":\"allow\"}");
     assertHas(keelmq("quota list"), "User:cli", "send_bytes");
-    eventually(
-        () ->
-            assertHas(
-                audit(),
-                "\"event\":\"change\",\"user\":\"cluster\",\"from\":\"127.0.0.1\",\"call\":\"keelmq.v1.Admin/ChangeAccess\",\"result\":\"OK\"",
-                "Topic:cli-*",
-                "\"event\":\"refusal\",\"user\":\"cli\""));
+    eventually(() ->
+        assertHas(
+            audit(),
+            "\"event\":\"change\",\"user\":\"cluster\",\"from\":\"127.0.0.1\",\"call\":\"keelmq.v1.Admin/ChangeAccess\",\"result\":\"OK\"",
+            "Topic:cli-*",
+            "\"event\":\"refusal\",\"user\":\"cli\""));
     assertFalse(audit().contains(secret));
   }
 
@@ -327,11 +319,10 @@ class AccessTest {
           hr.consumer()
               .group("hr-repair")
               .topic("%DLQ%hr-g")
-              .listener(
-                  message -> {
-                    consumed.complete(message.bodyText());
-                    return Verdict.ACK;
-                  })
+              .listener(message -> {
+                consumed.complete(message.bodyText());
+                return Verdict.ACK;
+              })
               .open()) {
         assertEquals("of hr-t", consumed.orTimeout(2, TimeUnit.MINUTES).join());
 
@@ -389,11 +380,10 @@ class AccessTest {
     assertEquals(403, console(console, token, "access", "{}").statusCode());
     assertEquals(
         200, console(console, token, "delete-topic", "{\"topic\":\"web-t\"}").statusCode());
-    eventually(
-        () ->
-            assertHas(
-                audit(),
-                "\"user\":\"web\",\"from\":\"127.0.0.1\",\"call\":\"keelmq.v1.Admin/DeleteTopic\",\"result\":\"OK\""));
+    eventually(() ->
+        assertHas(
+            audit(),
+            "\"user\":\"web\",\"from\":\"127.0.0.1\",\"call\":\"keelmq.v1.Admin/DeleteTopic\",\"result\":\"OK\""));
 
     change(ChangeAccessRequest.newBuilder().setDeleteUser("web"));
     assertEquals(401, console(console, token, "activity", "{}").statusCode());

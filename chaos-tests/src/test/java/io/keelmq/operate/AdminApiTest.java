@@ -83,14 +83,13 @@ class AdminApiTest {
     client = KeelClient.builder().endpoints(cluster.endpoints()).callTimeout(DEADLINE).build();
     client.admin().createTopic("orders", 1);
     admin = AdminGrpc.newBlockingStub(follower(0));
-    eventually(
-        () ->
-            assertEquals(
-                MessageType.NORMAL,
-                admin
-                    .describeTopicStatus(
-                        DescribeTopicStatusRequest.newBuilder().setTopic(TOPIC).build())
-                    .getTopicMessageType()));
+    eventually(() ->
+        assertEquals(
+            MessageType.NORMAL,
+            admin
+                .describeTopicStatus(
+                    DescribeTopicStatusRequest.newBuilder().setTopic(TOPIC).build())
+                .getTopicMessageType()));
     for (int i = 0; i < 3; i++) {
       messageId =
           admin
@@ -114,9 +113,8 @@ class AdminApiTest {
   private Channel follower(int number) {
     var headers = new Metadata();
     Map.of("x-mq-client-id", "host@1", "x-mq-language", "GOLANG", "x-mq-client-version", "5.1.2")
-        .forEach(
-            (name, value) ->
-                headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
+        .forEach((name, value) ->
+            headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
     ManagedChannel channel =
         NettyChannelBuilder.forTarget(cluster.followers().get(number).client().toString())
             .usePlaintext()
@@ -165,11 +163,9 @@ class AdminApiTest {
                 .setBatchSize(1)
                 .setInvisibleDuration(minutes)
                 .build())
-        .forEachRemaining(
-            answer ->
-                assertTrue(
-                    !answer.hasStatus() || answer.getStatus().getCode() == Code.OK,
-                    answer::toString));
+        .forEachRemaining(answer ->
+            assertTrue(
+                !answer.hasStatus() || answer.getStatus().getCode() == Code.OK, answer::toString));
 
     assertHas(
         admin
@@ -187,13 +183,12 @@ class AdminApiTest {
         "host@1",
         "paid",
         "online: true");
-    eventually(
-        () ->
-            assertHas(
-                admin
-                    .listSubscription(ListSubscriptionRequest.newBuilder().setTopic(TOPIC).build())
-                    .toString(),
-                "billing"));
+    eventually(() ->
+        assertHas(
+            admin
+                .listSubscription(ListSubscriptionRequest.newBuilder().setTopic(TOPIC).build())
+                .toString(),
+            "billing"));
     assertHas(
         admin
             .getConsumerRunningInfo(
@@ -203,9 +198,8 @@ class AdminApiTest {
                     .build())
             .toString(),
         "paid");
-    eventually(
-        () ->
-            assertHas(accumulation(group).toString(), "inflight_messages: 1", "ready_messages: 2"));
+    eventually(() ->
+        assertHas(accumulation(group).toString(), "inflight_messages: 1", "ready_messages: 2"));
     assertEquals(Code.PRECONDITION_FAILED, delete(group));
   }
 
@@ -343,14 +337,13 @@ class AdminApiTest {
 
   @Test
   void describesRoutesAndTheBroker() {
-    eventually(
-        () ->
-            assertHas(
-                admin
-                    .getTopicRoute(GetTopicRouteRequest.newBuilder().setTopic(TOPIC).build())
-                    .getTopicRouteData(),
-                "\"0\":\"" + cluster.leader().client(),
-                "\"writeQueueNums\":1"));
+    eventually(() ->
+        assertHas(
+            admin
+                .getTopicRoute(GetTopicRouteRequest.newBuilder().setTopic(TOPIC).build())
+                .getTopicRouteData(),
+            "\"0\":\"" + cluster.leader().client(),
+            "\"writeQueueNums\":1"));
     assertTrue(
         admin
             .getProxyRuntimeStats(GetProxyRuntimeStatsRequest.getDefaultInstance())

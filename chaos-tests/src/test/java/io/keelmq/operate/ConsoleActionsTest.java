@@ -264,11 +264,10 @@ class ConsoleActionsTest {
   void countsWhatALowerLimitDeletesAndChangesNothing() throws Exception {
     fill("logs", 30);
 
-    eventually(
-        () ->
-            assertHas(
-                anna.ask("preview-alter-topic", "{'topic':'logs','retention':'1ms'}").toString(),
-                "\"messages\":30,\"retained\":30"));
+    eventually(() ->
+        assertHas(
+            anna.ask("preview-alter-topic", "{'topic':'logs','retention':'1ms'}").toString(),
+            "\"messages\":30,\"retained\":30"));
     assertHas(
         anna.ask("preview-alter-topic", "{'topic':'logs','bytes':'10'}").toString(), "effect");
     assertEquals(
@@ -354,10 +353,9 @@ class ConsoleActionsTest {
     for (String call : List.of("ListAccess", "ChangeAccess")) {
       String line = ".*refusal.,.user.:.curious.,.*Admin/" + call + ".*";
       String broker = admin().replicas("g0").get(0).getClientAddress();
-      eventually(
-          () ->
-              assertTrue(
-                  admin().auditLog(broker, 1_000).stream().anyMatch(each -> each.matches(line))));
+      eventually(() ->
+          assertTrue(
+              admin().auditLog(broker, 1_000).stream().anyMatch(each -> each.matches(line))));
     }
   }
 
@@ -459,14 +457,13 @@ class ConsoleActionsTest {
             .listener(message -> Verdict.nack(Duration.ZERO))
             .open();
     try (failing) {
-      eventually(
-          () ->
-              assertEquals(
-                  count,
-                  KEEL.client().inspector().activity(false).getTopicsList().stream()
-                      .filter(each -> each.getTopic().equals("%DLQ%" + name))
-                      .mapToLong(TopicActivity::getMessages)
-                      .sum()));
+      eventually(() ->
+          assertEquals(
+              count,
+              KEEL.client().inspector().activity(false).getTopicsList().stream()
+                  .filter(each -> each.getTopic().equals("%DLQ%" + name))
+                  .mapToLong(TopicActivity::getMessages)
+                  .sum()));
     }
   }
 

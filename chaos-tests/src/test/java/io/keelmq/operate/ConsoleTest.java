@@ -66,14 +66,13 @@ class ConsoleTest {
         traffic.scheduleWithFixedDelay(
             () ->
                 IntStream.range(0, 50)
-                    .forEach(
-                        i ->
-                            producer.send(
-                                OutgoingMessage.builder("orders")
-                                    .key("A-" + i)
-                                    .tag("paid")
-                                    .body("{\"anchors\":" + i + "}")
-                                    .build())),
+                    .forEach(i ->
+                        producer.send(
+                            OutgoingMessage.builder("orders")
+                                .key("A-" + i)
+                                .tag("paid")
+                                .body("{\"anchors\":" + i + "}")
+                                .build())),
             0,
             500,
             TimeUnit.MILLISECONDS);
@@ -160,15 +159,14 @@ class ConsoleTest {
                 .setMaxAttempts(1)
                 .build());
     IntStream.range(0, PAYMENTS)
-        .mapToObj(
-            i ->
-                producer.send(
-                    OutgoingMessage.builder("payments")
-                        .messageId("%032d".formatted(i))
-                        .key("order-%026d".formatted(i))
-                        .tag("card-payment-that-was-authorized")
-                        .body("{\"cents\":%d,\"card\":\"expired\"}".formatted(i))
-                        .build()))
+        .mapToObj(i ->
+            producer.send(
+                OutgoingMessage.builder("payments")
+                    .messageId("%032d".formatted(i))
+                    .key("order-%026d".formatted(i))
+                    .tag("card-payment-that-was-authorized")
+                    .body("{\"cents\":%d,\"card\":\"expired\"}".formatted(i))
+                    .build()))
         .toList()
         .forEach(CompletableFuture::join);
     Consumer failing =
@@ -179,13 +177,12 @@ class ConsoleTest {
             .listener(message -> Verdict.nack(Duration.ZERO))
             .open();
     try (failing) {
-      Operator.eventually(
-          () ->
-              assertEquals(
-                  PAYMENTS,
-                  client.admin().describeConsumerGroup("payments").getQueuesList().stream()
-                      .mapToLong(QueueProgress::getCommittedOffset)
-                      .sum()));
+      Operator.eventually(() ->
+          assertEquals(
+              PAYMENTS,
+              client.admin().describeConsumerGroup("payments").getQueuesList().stream()
+                  .mapToLong(QueueProgress::getCommittedOffset)
+                  .sum()));
     }
   }
 
@@ -194,22 +191,18 @@ class ConsoleTest {
     ExecutorService threads = Executors.newFixedThreadPool(32);
     try {
       IntStream.range(0, 1_000)
-          .mapToObj(
-              i ->
-                  CompletableFuture.runAsync(
-                      () -> {
-                        client.admin().createTopic("shop-" + i, 4);
-                        if (i < 200) {
-                          client
-                              .admin()
-                              .commitOffsets(
-                                  "report-" + i,
-                                  "shop-" + i,
-                                  0,
-                                  Map.of(0, 0L, 1, 0L, 2, 0L, 3, 0L));
-                        }
-                      },
-                      threads))
+          .mapToObj(i ->
+              CompletableFuture.runAsync(
+                  () -> {
+                    client.admin().createTopic("shop-" + i, 4);
+                    if (i < 200) {
+                      client
+                          .admin()
+                          .commitOffsets(
+                              "report-" + i, "shop-" + i, 0, Map.of(0, 0L, 1, 0L, 2, 0L, 3, 0L));
+                    }
+                  },
+                  threads))
           .toList()
           .forEach(CompletableFuture::join);
     } finally {

@@ -66,14 +66,13 @@ class CountsTest {
     assertLag("away", "expiring", 0, 50);
     assertLag("reader", "expiring", 0, 50);
     for (String group : List.of("away", "reader")) {
-      eventually(
-          () -> {
-            assertHas(
-                keelmq("group lag " + group + " -o json"),
-                "\"missed\":[{\"topic\":\"expiring\",\"retention\":50,\"size\":0,");
-            assertEquals(50, backlog(group).getMissed().getRetention());
-            assertEquals(50, metric("keelmq_consumer_missed_messages_total", group));
-          });
+      eventually(() -> {
+        assertHas(
+            keelmq("group lag " + group + " -o json"),
+            "\"missed\":[{\"topic\":\"expiring\",\"retention\":50,\"size\":0,");
+        assertEquals(50, backlog(group).getMissed().getRetention());
+        assertEquals(50, metric("keelmq_consumer_missed_messages_total", group));
+      });
     }
     assertHas(keelmq("group lag away"), "RETENTION", "LAST_LOSS");
     assertHas(run("doctor").toString(), "has recently lost 50 messages of expiring");
@@ -89,14 +88,13 @@ class CountsTest {
 
     keelmq("topic alter chats --lite-expiry 1s --yes");
 
-    eventually(
-        () -> {
-          assertHas(keelmq("topic sizes chats -o json"), "\"messages\":0,\"bytes\":0");
-          assertHas(keelmq("group lag gateways -o json"), "\"retention\":0,", "\"expiry\":20");
-          assertEquals(20, backlog("gateways").getMissed().getExpiry());
-          assertEquals(20, metric("keelmq_consumer_missed_messages_total", "gateways"));
-          assertHas(run("doctor").toString(), "has recently lost 20 messages of chats");
-        });
+    eventually(() -> {
+      assertHas(keelmq("topic sizes chats -o json"), "\"messages\":0,\"bytes\":0");
+      assertHas(keelmq("group lag gateways -o json"), "\"retention\":0,", "\"expiry\":20");
+      assertEquals(20, backlog("gateways").getMissed().getExpiry());
+      assertEquals(20, metric("keelmq_consumer_missed_messages_total", "gateways"));
+      assertHas(run("doctor").toString(), "has recently lost 20 messages of chats");
+    });
     assertEquals("", keelmq("read --topic chats").strip());
   }
 
@@ -147,11 +145,9 @@ class CountsTest {
         warning("group reset picky --topic gaps --to 3"),
         "repeats 4 messages and skips 2 messages");
     assertEquals(0, loss(change("gaps").setRetentionMillis(3_600_000)).getMessages());
-    eventually(
-        () ->
-            assertEquals(
-                Map.of("picky", 7L),
-                loss(change("gaps").setRetentionMillis(1)).getUnconsumedMap()));
+    eventually(() ->
+        assertEquals(
+            Map.of("picky", 7L), loss(change("gaps").setRetentionMillis(1)).getUnconsumedMap()));
     assertHas(
         warning("topic delete gaps"),
         "deletes 10 messages of topic gaps, and 1 delayed or half; not consumed: 7 by picky");
@@ -170,11 +166,10 @@ class CountsTest {
     }
     keelmq("quota set Topic:%DLQ%failing --storage 10MiB");
 
-    eventually(
-        () -> {
-          double used = metric("keelmq_quota_used", "%DLQ%failing");
-          assertTrue(used > 20_000 && used < 24_000, "used: " + used);
-        });
+    eventually(() -> {
+      double used = metric("keelmq_quota_used", "%DLQ%failing");
+      assertTrue(used > 20_000 && used < 24_000, "used: " + used);
+    });
   }
 
   @Test
@@ -199,11 +194,9 @@ class CountsTest {
       send(1, i -> message("moved").messageGroup("stuck"));
       receive(consumer, 1);
       keelmq("topic alter moved --groups g1");
-      eventually(
-          () ->
-              assertEquals(
-                  List.of(1),
-                  admin().describeTopic("moved").getTopic().getSpread().getHeadsList()));
+      eventually(() ->
+          assertEquals(
+              List.of(1), admin().describeTopic("moved").getTopic().getSpread().getHeadsList()));
 
       assertHas(keelmq("topic describe moved -o json"), "\"queues\":2,", "\"open_queues\":1,");
 
@@ -211,18 +204,17 @@ class CountsTest {
 
       String wait =
           "queue 1 of moved waits for queue 0, whose oldest unconsumed message is at offset 1";
-      eventually(
-          () -> {
-            assertHas(keelmq("group lag ordered"), wait, "lag 2");
-            assertEquals(
-                List.of(0L, 1L),
-                List.of(backlog("ordered").getReady(), backlog("ordered").getBlocked()));
-            assertHas(
-                keelmq("message explain later --topic moved -o json"),
-                "The first of them is at offset 1 of queue 0. About that message: Client",
-                "WAITS_FOR_EARLIER_QUEUE",
-                wait);
-          });
+      eventually(() -> {
+        assertHas(keelmq("group lag ordered"), wait, "lag 2");
+        assertEquals(
+            List.of(0L, 1L),
+            List.of(backlog("ordered").getReady(), backlog("ordered").getBlocked()));
+        assertHas(
+            keelmq("message explain later --topic moved -o json"),
+            "The first of them is at offset 1 of queue 0. About that message: Client",
+            "WAITS_FOR_EARLIER_QUEUE",
+            wait);
+      });
     }
   }
 
@@ -256,10 +248,9 @@ class CountsTest {
 
     consumer("careless", "in-order").close();
 
-    eventually(
-        () ->
-            assertHas(
-                run("doctor -o json --pause 0").output().toString(), "careless", "GROUP_NOT_FIFO"));
+    eventually(() ->
+        assertHas(
+            run("doctor -o json --pause 0").output().toString(), "careless", "GROUP_NOT_FIFO"));
   }
 
   @Test
@@ -328,18 +319,17 @@ class CountsTest {
   }
 
   private static void assertLag(String group, String topic, long lag, long expired) {
-    eventually(
-        () -> {
-          assertHas(
-              keelmq("group lag " + group + " -o json"),
-              "\"lag\":" + lag + ",\"expired\":" + expired + ",");
-          assertEquals(
-              List.of(lag, expired), List.of(backlog(group).getLag(), backlog(group).getExpired()));
-          assertEquals(topic, backlog(group).getTopic());
-          assertEquals((double) lag, metric("keelmq_group_lag", group));
-          assertEquals((double) lag, metric("rocketmq_consumer_lag_messages", group));
-          assertEquals((double) expired, metric("keelmq_consumer_expired_messages", group));
-        });
+    eventually(() -> {
+      assertHas(
+          keelmq("group lag " + group + " -o json"),
+          "\"lag\":" + lag + ",\"expired\":" + expired + ",");
+      assertEquals(
+          List.of(lag, expired), List.of(backlog(group).getLag(), backlog(group).getExpired()));
+      assertEquals(topic, backlog(group).getTopic());
+      assertEquals((double) lag, metric("keelmq_group_lag", group));
+      assertEquals((double) lag, metric("rocketmq_consumer_lag_messages", group));
+      assertEquals((double) expired, metric("keelmq_consumer_expired_messages", group));
+    });
   }
 
   private static double metric(String name, String labelEnd) throws Exception {

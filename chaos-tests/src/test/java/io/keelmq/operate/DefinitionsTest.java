@@ -78,12 +78,13 @@ class DefinitionsTest {
   void changesOnlyTheFieldsThatALineHas() throws IOException {
     apply(
             """
-        {'topic':'logs','queues':2,'retention':'90001ms','retention_bytes':1234567}
-        {'group':'index','max_attempts':3,'filter_keep':'0s','canary':true}
-        {'quota':'user:logger','connections':2,'send_messages':9}
-        {'user':'logger'}
-        {'rule':'topic:logs','user':'logger','actions':['pub']}
-        {'rule':'Topic:kept','user':'logger','actions':['Get']}""")
+            {'topic':'logs','queues':2,'retention':'90001ms','retention_bytes':1234567}
+            {'group':'index','max_attempts':3,'filter_keep':'0s','canary':true}
+            {'quota':'user:logger','connections':2,'send_messages':9}
+            {'user':'logger'}
+            {'rule':'topic:logs','user':'logger','actions':['pub']}
+            {'rule':'Topic:kept','user':'logger','actions':['Get']}\
+            """)
         .succeeded();
     String changes =
         """
@@ -92,7 +93,8 @@ class DefinitionsTest {
         {'group':'index','retry_delays':['1h']}
         {'quota':'User:logger','connections':'unlimited'}
         {'user':'logger','status':'disabled'}
-        {'rule':'Topic:logs','user':'logger','decision':'deny'}""";
+        {'rule':'Topic:logs','user':'logger','decision':'deny'}\
+        """;
 
     assertLinesMatch(
         List.of(
@@ -179,14 +181,15 @@ class DefinitionsTest {
     CommandRun run =
         apply(
             """
-        {'topic':'fresh'}
-        {'topic':'a','type':'delay'}
-        {'topic':'b','queues':1}
-        {'topic':'c','retention_bytes':1}
-        {'group':'a','kind':'lease'}
-        {'group':'b','fifo':false}
-        {'user':'anna'}
-        {'rule':'*','user':'stranger','actions':['All']}""");
+            {'topic':'fresh'}
+            {'topic':'a','type':'delay'}
+            {'topic':'b','queues':1}
+            {'topic':'c','retention_bytes':1}
+            {'group':'a','kind':'lease'}
+            {'group':'b','fifo':false}
+            {'user':'anna'}
+            {'rule':'*','user':'stranger','actions':['All']}\
+            """);
 
     assertEquals(5, run.exitCode());
     assertLinesMatch(
@@ -263,12 +266,11 @@ class DefinitionsTest {
         .succeeded();
     anna("", "user", "add-secret", "ben", "--new-secret-file", secret()).succeeded();
 
-    eventually(
-        () -> {
-          CommandRun run = as("ben", "", "definitions", "export");
-          assertLinesMatch(List.of(".\"topic\":\"mine\".*"), run.succeeded());
-          assertHas(run.errors().get(0), "warning: users, rules and quotas are left out");
-        });
+    eventually(() -> {
+      CommandRun run = as("ben", "", "definitions", "export");
+      assertLinesMatch(List.of(".\"topic\":\"mine\".*"), run.succeeded());
+      assertHas(run.errors().get(0), "warning: users, rules and quotas are left out");
+    });
     assertEquals(
         5, as("ben", "", "definitions", "apply", file("{'user':'ben','type':'super'}")).exitCode());
     CommandRun partly =

@@ -95,10 +95,8 @@ class HousekeepingTest {
 
       assertHas(keelmq("dlq discard billing --queue 1 --offset 10..19"), "discarded 10");
       eventually(() -> assertEquals(490, letters("billing").size()));
-      eventually(
-          () ->
-              assertHas(
-                  keelmq("topic sizes -o json"), "\"topic\":\"%DLQ%billing\",\"messages\":490,"));
+      eventually(() ->
+          assertHas(keelmq("topic sizes -o json"), "\"topic\":\"%DLQ%billing\",\"messages\":490,"));
       assertHas(keelmq("dlq redeliver billing --all"), "redelivered 490, failed 0");
 
       List<ConsumedMessage> again = receive(billing, 490);
@@ -161,20 +159,17 @@ class HousekeepingTest {
       send(10, i -> message("mail").queue(i % 2));
 
       settle(receive(other, 10), ConsumedMessage::ack);
-      eventually(
-          () ->
-              assertHas(
-                  keelmq("group trend sender -o json"), "\"trend\":\"paused\"", "\"lag\":10,"));
+      eventually(() ->
+          assertHas(keelmq("group trend sender -o json"), "\"trend\":\"paused\"", "\"lag\":10,"));
       eventually(() -> assertHas(keelmq("group trend archive -o json"), "\"trend\":\"caught_up\""));
       assertEquals(List.of(), consumer.receive(10, Duration.ZERO));
 
       keelmq("group resume sender");
       receive(consumer, 10);
       assertFalse(keelmq("group describe sender -o json").contains("paused"));
-      eventually(
-          () ->
-              assertNotEquals(
-                  List.of(), values("lag", keelmq("group trend sender --history -o json"))));
+      eventually(() ->
+          assertNotEquals(
+              List.of(), values("lag", keelmq("group trend sender --history -o json"))));
     }
   }
 

@@ -114,13 +114,13 @@ class InstallTest {
         new Machines.Block(
             "# on n1, as root",
             """
-        useradd keelmq
-        umask 022
-        mkdir /etc/keelmq
-        chown -R root:keelmq /etc/keelmq
-        touch /etc/keelmq/users
-        systemctl enable --now keelmq-broker
-        """);
+            useradd keelmq
+            umask 022
+            mkdir /etc/keelmq
+            chown -R root:keelmq /etc/keelmq
+            touch /etc/keelmq/users
+            systemctl enable --now keelmq-broker
+            """);
     try (var machines = new Machines(folder, archive())) {
       assertHas(
           assertThrows(AssertionError.class, () -> machines.run(List.of(forgetful))).getMessage(),
@@ -153,10 +153,8 @@ class InstallTest {
   static int freePortOffset() {
     return new SecureRandom()
         .ints(1_000, 4_000)
-        .filter(
-            each ->
-                IntStream.of(9876, 8081, 8091, 10911)
-                    .allMatch(port -> PortRuns.isFree(port + each)))
+        .filter(each ->
+            IntStream.of(9876, 8081, 8091, 10911).allMatch(port -> PortRuns.isFree(port + each)))
         .findFirst()
         .orElseThrow();
   }

@@ -61,11 +61,10 @@ final class Linkage implements AutoCloseable {
   private boolean has(String type, String member) {
     return known
         .computeIfAbsent(type, this::find)
-        .filter(
-            file ->
-                file.members().contains(member)
-                    || (!member.startsWith("<init>")
-                        && file.supertypes().stream().anyMatch(above -> has(above, member))))
+        .filter(file ->
+            file.members().contains(member)
+                || (!member.startsWith("<init>")
+                    && file.supertypes().stream().anyMatch(above -> has(above, member))))
         .isPresent();
   }
 

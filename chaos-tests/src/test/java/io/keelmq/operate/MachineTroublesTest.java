@@ -29,19 +29,18 @@ class MachineTroublesTest {
     Path stall = folder.resolve("stall");
     String slowDisk = "-Dkeelmq.test.disk.bytes.per.second=1000000";
     try (var scratch =
-        ScratchCluster.create(
-            options ->
-                options
-                    .withBrokerSettings(Map.of("disk.stall", "10m"))
-                    .withBrokerMain(FaultyBroker.class)
-                    .withNodeJvm(
-                        Map.of(
-                            "n1",
-                            List.of(slowDisk),
-                            "n2",
-                            List.of(slowDisk, "-D" + FaultyBroker.CLOCK_OFFSET + "=-60000"),
-                            "n3",
-                            List.of("-Dkeelmq.test.disk.fault=" + stall))))) {
+        ScratchCluster.create(options ->
+            options
+                .withBrokerSettings(Map.of("disk.stall", "10m"))
+                .withBrokerMain(FaultyBroker.class)
+                .withNodeJvm(
+                    Map.of(
+                        "n1",
+                        List.of(slowDisk),
+                        "n2",
+                        List.of(slowDisk, "-D" + FaultyBroker.CLOCK_OFFSET + "=-60000"),
+                        "n3",
+                        List.of("-Dkeelmq.test.disk.fault=" + stall))))) {
       LocalCluster cluster = scratch.cluster();
       cluster.start(DEADLINE);
       try (var client =

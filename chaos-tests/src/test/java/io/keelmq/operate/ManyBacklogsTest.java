@@ -30,38 +30,35 @@ class ManyBacklogsTest {
     var threads = Executors.newFixedThreadPool(SIDE);
     try {
       IntStream.range(0, SIDE * SIDE)
-          .mapToObj(
-              i ->
-                  CompletableFuture.runAsync(
-                      () -> admin.commitOffsets("g" + i % SIDE, "t" + i / SIDE, 0, Map.of(0, 0L)),
-                      threads))
+          .mapToObj(i ->
+              CompletableFuture.runAsync(
+                  () -> admin.commitOffsets("g" + i % SIDE, "t" + i / SIDE, 0, Map.of(0, 0L)),
+                  threads))
           .toList()
           .forEach(CompletableFuture::join);
     } finally {
       threads.shutdownNow();
     }
 
-    Operator.eventually(
-        () ->
-            assertEquals(
-                SIDE,
-                KEEL.client()
-                    .inspector()
-                    .activity(
-                        GetActivityRequest.newBuilder()
-                            .setTopic("t" + (SIDE - 1))
-                            .setOnlyNamed(true)
-                            .build())
-                    .getBacklogsCount()));
-    Operator.eventually(
-        () -> {
-          assertEquals(SIDE * SIDE, KEEL.client().inspector().activity(false).getBacklogsCount());
-          assertEquals(
-              SIDE * SIDE,
-              Operator.get(KEEL.console().resolve("/metrics"))
-                  .lines()
-                  .filter(line -> line.startsWith("keelmq_group_lag{"))
-                  .count());
-        });
+    Operator.eventually(() ->
+        assertEquals(
+            SIDE,
+            KEEL.client()
+                .inspector()
+                .activity(
+                    GetActivityRequest.newBuilder()
+                        .setTopic("t" + (SIDE - 1))
+                        .setOnlyNamed(true)
+                        .build())
+                .getBacklogsCount()));
+    Operator.eventually(() -> {
+      assertEquals(SIDE * SIDE, KEEL.client().inspector().activity(false).getBacklogsCount());
+      assertEquals(
+          SIDE * SIDE,
+          Operator.get(KEEL.console().resolve("/metrics"))
+              .lines()
+              .filter(line -> line.startsWith("keelmq_group_lag{"))
+              .count());
+    });
   }
 }

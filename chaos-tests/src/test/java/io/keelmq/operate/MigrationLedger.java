@@ -74,21 +74,20 @@ final class MigrationLedger {
   List<String> faults(List<String> stored, List<Pending> pending, Collection<String> deadLetters) {
     var faults = new ArrayList<>(reported);
     Set<String> waiting = pending.stream().map(Pending::name).collect(Collectors.toSet());
-    sent.forEach(
-        (name, due) -> {
-          Collection<String> home =
-              switch (kind(name)) {
-                case "far", "fartimed", "postponed" -> waiting;
-                case "poison" -> deadLetters;
-                default -> done;
-              };
-          if (!home.contains(name)) {
-            faults.add(name + " is missing");
-          }
-          if (deliveries(name) > 0 && deliveries.get(name).get(0) < due.earliest()) {
-            faults.add(name + " came early");
-          }
-        });
+    sent.forEach((name, due) -> {
+      Collection<String> home =
+          switch (kind(name)) {
+            case "far", "fartimed", "postponed" -> waiting;
+            case "poison" -> deadLetters;
+            default -> done;
+          };
+      if (!home.contains(name)) {
+        faults.add(name + " is missing");
+      }
+      if (deliveries(name) > 0 && deliveries.get(name).get(0) < due.earliest()) {
+        faults.add(name + " came early");
+      }
+    });
     pending.stream()
         .filter(each -> !isOnTime(each))
         .forEach(each -> faults.add(each.name() + " has another due time"));
@@ -107,10 +106,9 @@ final class MigrationLedger {
       case "flaky", "poison" -> true;
       case "postponed" ->
           deliveries.getOrDefault(message.name(), List.of()).stream()
-              .anyMatch(
-                  failure ->
-                      new Span(failure, failure + SEND_BACK_MILLIS)
-                          .contains(message.dueMillis() - HOUR_MILLIS));
+              .anyMatch(failure ->
+                  new Span(failure, failure + SEND_BACK_MILLIS)
+                      .contains(message.dueMillis() - HOUR_MILLIS));
       default ->
           sent.containsKey(message.name())
               && sent.get(message.name()).contains(message.dueMillis());

@@ -118,9 +118,8 @@ class MigrationTest {
     shop.tell("produce second events " + rocketmq);
     shop.tell("answer pricer quotes " + rocketmq);
     shop.tell("request quotes " + rocketmq);
-    Operator.eventually(
-        () ->
-            assertTrue(ledger().deliveries("order0-0") > 0 && ledger().deliveries("poison-4") > 1));
+    Operator.eventually(() ->
+        assertTrue(ledger().deliveries("order0-0") > 0 && ledger().deliveries("poison-4") > 1));
   }
 
   private void plan(String options) throws Exception {
@@ -226,13 +225,12 @@ class MigrationTest {
     // A new instance sends at once, and only the consumer at RocketMQ can get that.
     moveProducer("mails", rocketmq);
     shop.tell("stop mails");
-    Operator.eventually(
-        () ->
-            assertEquals(
-                List.of(),
-                ledger().faults(List.of(), List.of(), List.of()).stream()
-                    .filter(fault -> fault.startsWith("mail-"))
-                    .toList()));
+    Operator.eventually(() ->
+        assertEquals(
+            List.of(),
+            ledger().faults(List.of(), List.of(), List.of()).stream()
+                .filter(fault -> fault.startsWith("mail-"))
+                .toList()));
     shop.tell("stop mailer");
   }
 
@@ -257,11 +255,10 @@ class MigrationTest {
                 .toList(),
             Stream.of("events", "%RETRY%billing")
                 .flatMap(topic -> listed("timer list --max 10000 --topic " + topic))
-                .map(
-                    line ->
-                        new MigrationLedger.Pending(
-                            name(line),
-                            Instant.parse(line.text("due_time").orElseThrow()).toEpochMilli()))
+                .map(line ->
+                    new MigrationLedger.Pending(
+                        name(line),
+                        Instant.parse(line.text("due_time").orElseThrow()).toEpochMilli()))
                 .toList(),
             listed("dlq list billing --max 10000").map(MigrationTest::name).toList());
   }

@@ -43,20 +43,16 @@ class NetworkDiagnosisTest {
   @AfterEach
   void heal() {
     cluster.network().heal();
-    eventually(
-        () ->
-            assertFalse(
-                status(0).matches(".*(not-ready|unreachable|cannot reach|no name server).*")));
+    eventually(() ->
+        assertFalse(status(0).matches(".*(not-ready|unreachable|cannot reach|no name server).*")));
   }
 
   @Test
   void brokersThatAreCutOffFromTheNameServersStillServeNewClients() {
     cluster.nameServers().forEach(server -> cluster.network().cut(Cut.around(server)));
 
-    eventually(
-        () ->
-            assertHas(
-                status(4), "no broker of group g0 reports to the name servers", "n1, n2, n3"));
+    eventually(() ->
+        assertHas(status(4), "no broker of group g0 reports to the name servers", "n1, n2, n3"));
     eventually(
         () -> assertHas(doctor(), "no broker reports to this name server", "n1 runs as a voter"));
     keelmq(0, "send", "--topic", "orders", "--timeout", "60s", "hello");
@@ -80,11 +76,10 @@ class NetworkDiagnosisTest {
     cluster.network().cut(Cut.between(follower(), last));
 
     eventually(() -> assertEquals(2, OpsProbe.metric(last, "keelmq_nameserver_replicas")));
-    eventually(
-        () -> {
-          String status = status(0);
-          assertFalse(status.contains("no name server"), status);
-        });
+    eventually(() -> {
+      String status = status(0);
+      assertFalse(status.contains("no name server"), status);
+    });
   }
 
   @Test
@@ -99,18 +94,17 @@ class NetworkDiagnosisTest {
 
   @Test
   void aLeaderThatClientsCannotReach() {
-    eventually(
-        () -> {
-          // An election on a slow machine would leave the cut at a follower.
-          cluster.network().heal();
-          Node leader = cluster.leader();
+    eventually(() -> {
+      // An election on a slow machine would leave the cut at a follower.
+      cluster.network().heal();
+      Node leader = cluster.leader();
 
-          cluster.network().cut(Cut.clientsTo(leader).andBack());
+      cluster.network().cut(Cut.clientsTo(leader).andBack());
 
-          String doctor = doctor();
-          assertHas(doctor, leader.id() + " leads", "but cannot be reached from here");
-          assertFalse(doctor.contains("has no leader"), doctor);
-        });
+      String doctor = doctor();
+      assertHas(doctor, leader.id() + " leads", "but cannot be reached from here");
+      assertFalse(doctor.contains("has no leader"), doctor);
+    });
   }
 
   @Test
@@ -119,12 +113,11 @@ class NetworkDiagnosisTest {
 
     cluster.network().cut(Cut.around(apart), Cut.clientsTo(apart).andBack());
 
-    eventually(
-        () ->
-            assertHas(
-                status(0),
-                "unreachable " + apart.id() + " no-answer",
-                apart.id() + ": reports to no name server"));
+    eventually(() ->
+        assertHas(
+            status(0),
+            "unreachable " + apart.id() + " no-answer",
+            apart.id() + ": reports to no name server"));
   }
 
   private static Node follower() {

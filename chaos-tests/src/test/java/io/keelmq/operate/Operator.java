@@ -53,9 +53,8 @@ final class Operator {
         .filter(each -> each.route().getBrokerGroup().equals(group))
         .flatMap(each -> each.replicas().stream())
         .flatMap(replica -> replica.status().stream())
-        .anyMatch(
-            status ->
-                status.getReady() && status.getFeatureLevel() == status.getFeatureLevelMost());
+        .anyMatch(status ->
+            status.getReady() && status.getFeatureLevel() == status.getFeatureLevelMost());
   }
 
   static void assertHas(String text, String... parts) {

@@ -92,13 +92,11 @@ class PartialAnswersTest {
    * The commands wait as long as their timeout, so it is short, and the first group may miss it.
    */
   private static void assertPartial(TestCluster cluster, String line, String output) {
-    eventually(
-        () -> {
-          CommandRun run =
-              CommandRun.at(cluster.endpoints(), (line + " --timeout 2s").split(" ", -1));
-          assertHas(String.join("\n", run.output()), output);
-          assertHas(String.join("\n", run.errors()), "these broker groups did not answer: g1");
-          assertEquals(4, run.exitCode());
-        });
+    eventually(() -> {
+      CommandRun run = CommandRun.at(cluster.endpoints(), (line + " --timeout 2s").split(" ", -1));
+      assertHas(String.join("\n", run.output()), output);
+      assertHas(String.join("\n", run.errors()), "these broker groups did not answer: g1");
+      assertEquals(4, run.exitCode());
+    });
   }
 }

@@ -254,10 +254,9 @@ class PlainGrpcTest {
 
   private static void moveTo(String topic, String group) {
     admin().alterTopic(AlterTopicRequest.newBuilder().setTopic(topic).addGroups(group).build());
-    eventually(
-        () ->
-            assertEquals(
-                List.of(1), admin().describeTopic(topic).getTopic().getSpread().getHeadsList()));
+    eventually(() ->
+        assertEquals(
+            List.of(1), admin().describeTopic(topic).getTopic().getSpread().getHeadsList()));
   }
 
   private static void send(String topic, int queue, int bytes) {
@@ -278,12 +277,11 @@ class PlainGrpcTest {
   /** The number of messages by queue, up to the end of the stream. */
   private static Map<Integer, Integer> counts(Iterator<ReadResponse> events) {
     var counts = new TreeMap<Integer, Integer>();
-    events.forEachRemaining(
-        event -> {
-          if (event.hasBatch()) {
-            counts.merge(event.getBatch().getQueue(), event.getBatch().getCount(), Integer::sum);
-          }
-        });
+    events.forEachRemaining(event -> {
+      if (event.hasBatch()) {
+        counts.merge(event.getBatch().getQueue(), event.getBatch().getCount(), Integer::sum);
+      }
+    });
     return counts;
   }
 

@@ -116,11 +116,9 @@ class RemotingConsumersTest {
             admin.clusterStatus().groups().stream()
                 .flatMap(group -> group.replicas().stream())
                 .map(replica -> replica.status())
-                .allMatch(
-                    status ->
-                        status.isPresent()
-                            && status.get().getFeatureLevel()
-                                == status.get().getFeatureLevelMost()),
+                .allMatch(status ->
+                    status.isPresent()
+                        && status.get().getFeatureLevel() == status.get().getFeatureLevelMost()),
         admin::clusterStatus);
   }
 
@@ -487,14 +485,13 @@ class RemotingConsumersTest {
 
       await()
           .atMost(DEADLINE)
-          .untilAsserted(
-              () -> {
-                assertHas(explain(reader, "id0"), "it has consumed the message");
-                assertHas(explain(reader, "id1"), "consumers matches it (a). So it was skipped");
-                assertHas(explain(reader, "id2"), "It is the first message of its queue");
-                assertHas(explain(reader, "id3"), "It waits behind offset 2");
-                assertHas(explain(reader, "id3"), "Client client0 consumes that queue in order");
-              });
+          .untilAsserted(() -> {
+            assertHas(explain(reader, "id0"), "it has consumed the message");
+            assertHas(explain(reader, "id1"), "consumers matches it (a). So it was skipped");
+            assertHas(explain(reader, "id2"), "It is the first message of its queue");
+            assertHas(explain(reader, "id3"), "It waits behind offset 2");
+            assertHas(explain(reader, "id3"), "Client client0 consumes that queue in order");
+          });
     }
   }
 
@@ -541,12 +538,11 @@ class RemotingConsumersTest {
       Progress.until(() -> lags(reader), List.of(0L, 0L)::equals);
       await()
           .atMost(DEADLINE)
-          .untilAsserted(
-              () ->
-                  assertNext(
-                      ResponseCode.NOTHING_MATCHED,
-                      1,
-                      reader.ask(PULL, reader.pull(0, "topic", retries))));
+          .untilAsserted(() ->
+              assertNext(
+                  ResponseCode.NOTHING_MATCHED,
+                  1,
+                  reader.ask(PULL, reader.pull(0, "topic", retries))));
     }
   }
 

@@ -90,33 +90,29 @@ class RemotingMembersTest {
           };
 
       // A notice may be lost, so each round changes the members.
-      eventually(
-          () -> {
-            b.call(UNREGISTER.number(), GROUP);
-            heartbeats.run();
-            assertEquals(
-                "billing",
-                inTime(() -> a.request(MEMBERS_CHANGED.number())).field("consumerGroup"));
-          });
+      eventually(() -> {
+        b.call(UNREGISTER.number(), GROUP);
+        heartbeats.run();
+        assertEquals(
+            "billing", inTime(() -> a.request(MEMBERS_CHANGED.number())).field("consumerGroup"));
+      });
       // Members with different filters each pull all queues, so each has a list of its own.
       eventually(() -> assertEquals("{\"consumerIdList\":[\"a\"]}", members(a)));
       eventually(() -> assertEquals("{\"consumerIdList\":[\"b\"]}", members(b)));
-      eventually(
-          () -> {
-            heartbeats.run();
-            assertOperatorsSeeBoth(client);
-          });
+      eventually(() -> {
+        heartbeats.run();
+        assertOperatorsSeeBoth(client);
+      });
 
       assertTheDoctorNamesRefusals(cluster, client, a);
       // The relay at the advertised port would hide the client's address.
       assertALockFollowsItsClient(cluster.network().listenPort(followers.get(0)));
 
       client.admin().transferLeadership("", followers.get(0).id());
-      eventually(
-          () -> {
-            heartbeats.run();
-            assertEquals(2, client.inspector().consumerGroup("billing").getMembersCount());
-          });
+      eventually(() -> {
+        heartbeats.run();
+        assertEquals(2, client.inspector().consumerGroup("billing").getMembersCount());
+      });
 
       heartbeat(b, "billing", "b", "paid");
       eventually(() -> assertEquals("{\"consumerIdList\":[\"a\",\"b\"]}", members(a)));
@@ -129,10 +125,8 @@ class RemotingMembersTest {
     assertEquals(
         List.of("a paid 4.9.8", "b sent 4.9.8"),
         client.inspector().consumerGroup("billing").getMembersList().stream()
-            .map(
-                its ->
-                    String.join(
-                        " ", its.getClientId(), its.getFilter(), its.getDetails().getVersion()))
+            .map(its ->
+                String.join(" ", its.getClientId(), its.getFilter(), its.getDetails().getVersion()))
             .toList());
     assertEquals(
         List.of(2),
@@ -158,24 +152,23 @@ class RemotingMembersTest {
       heartbeat(other, "declared", "c", "*");
     }
 
-    eventually(
-        () -> {
-          inTime(() -> member.call(SET_OFFSET.number(), commit("billing", "-5")));
-          // The state machine skips these two without an error.
-          inTime(() -> member.call(SET_OFFSET.number(), commit("waits", "77")));
-          member.oneway(SET_OFFSET.number(), commit("oneway", "88"), new byte[0]);
-          assertHas(
-              findings(client),
-              "TOPIC_MISSING, subject=typo",
-              "keelmq topic create",
-              "COMMIT_IGNORED, subject=billing",
-              "client a at 127.0.0.1",
-              "commitOffset=-5",
-              "commitOffset=77 is not",
-              "commitOffset=88 is not",
-              "NOT_SUPPORTED, subject=declared",
-              "2 attempts");
-        });
+    eventually(() -> {
+      inTime(() -> member.call(SET_OFFSET.number(), commit("billing", "-5")));
+      // The state machine skips these two without an error.
+      inTime(() -> member.call(SET_OFFSET.number(), commit("waits", "77")));
+      member.oneway(SET_OFFSET.number(), commit("oneway", "88"), new byte[0]);
+      assertHas(
+          findings(client),
+          "TOPIC_MISSING, subject=typo",
+          "keelmq topic create",
+          "COMMIT_IGNORED, subject=billing",
+          "client a at 127.0.0.1",
+          "commitOffset=-5",
+          "commitOffset=77 is not",
+          "commitOffset=88 is not",
+          "NOT_SUPPORTED, subject=declared",
+          "2 attempts");
+    });
     client.admin().createTopic("typo", 1);
     eventually(() -> assertFalse(findings(client).contains("TOPIC_MISSING")));
   }

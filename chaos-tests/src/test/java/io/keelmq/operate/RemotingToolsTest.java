@@ -134,12 +134,11 @@ class RemotingToolsTest {
         () ->
             admin.clusterStatus().groups().stream()
                 .flatMap(group -> group.replicas().stream())
-                .allMatch(
-                    replica ->
-                        replica
-                            .status()
-                            .filter(its -> its.getFeatureLevel() == its.getFeatureLevelMost())
-                            .isPresent()),
+                .allMatch(replica ->
+                    replica
+                        .status()
+                        .filter(its -> its.getFeatureLevel() == its.getFeatureLevelMost())
+                        .isPresent()),
         admin::clusterStatus);
     List<String> brokers =
         cluster.brokers().stream().map(node -> node.client().toString()).toList();
@@ -189,13 +188,12 @@ class RemotingToolsTest {
     assertRefused("perm 4", call(PUT_TOPIC, topic("grown", 3, 4)));
     assertEquals(3, admin.describeTopic("grown").getTopic().getQueues());
 
-    eventually(
-        () -> {
-          // The brokers may learn of a new leader later than the name server.
-          ok(call(PUT_TOPIC, topic("grown", 3, 6)));
-          ok(call(masters().get(1), DELETE_TOPIC, Map.of("topic", "grown"), ""));
-          assertTrue(admin.topics().stream().map(Topic::getTopic).toList().contains("grown"));
-        });
+    eventually(() -> {
+      // The brokers may learn of a new leader later than the name server.
+      ok(call(PUT_TOPIC, topic("grown", 3, 6)));
+      ok(call(masters().get(1), DELETE_TOPIC, Map.of("topic", "grown"), ""));
+      assertTrue(admin.topics().stream().map(Topic::getTopic).toList().contains("grown"));
+    });
     ports.forEach(port -> ok(call(port, DELETE_TOPIC, Map.of("topic", "grown"), "")));
     assertFalse(admin.topics().stream().map(Topic::getTopic).toList().contains("grown"));
   }
@@ -312,12 +310,11 @@ class RemotingToolsTest {
 
   @Test
   void showsTheOffsetsOfATopicAndOfARetryTopicWithoutMessages() {
-    eventually(
-        () -> {
-          RemotingJson queue = row(json(GET_TOPIC_STATUS, Map.of("topic", "orders")));
-          assertEquals(3, queue.number("maxOffset"));
-          assertEquals(storedMillis, queue.number("lastUpdateTimestamp"));
-        });
+    eventually(() -> {
+      RemotingJson queue = row(json(GET_TOPIC_STATUS, Map.of("topic", "orders")));
+      assertEquals(3, queue.number("maxOffset"));
+      assertEquals(storedMillis, queue.number("lastUpdateTimestamp"));
+    });
     RemotingJson retries = json(GET_TOPIC_STATUS, Map.of("topic", "%RETRY%idle"));
     assertEquals(2, retries.object("offsetTable").queues().size());
     assertEquals(17, call(GET_TOPIC_STATUS, Map.of("topic", "missing")).code());
@@ -366,14 +363,10 @@ class RemotingToolsTest {
     admin.createConsumerGroup("source", ConsumerGroupKind.OFFSET);
     admin.commitOffsets("source", "orders", 0, Map.of(1, 2L));
 
-    eventually(
-        () -> {
-          ok(
-              call(
-                  CLONE_OFFSETS,
-                  Map.of("srcGroup", "source", "destGroup", "copy", "topic", "orders")));
-          assertEquals(2, admin.offsets("copy", "orders").offsets().get(1));
-        });
+    eventually(() -> {
+      ok(call(CLONE_OFFSETS, Map.of("srcGroup", "source", "destGroup", "copy", "topic", "orders")));
+      assertEquals(2, admin.offsets("copy", "orders").offsets().get(1));
+    });
   }
 
   @Test
@@ -382,13 +375,12 @@ class RemotingToolsTest {
     Map<String, String> byId =
         Map.of("topic", "orders", "key", "id2", "maxNum", "32", "_UNIQUE_KEY_QUERY", "true");
 
-    eventually(
-        () -> {
-          assertHas(call(FIND_MESSAGES, byKey).text(), "body1");
-          assertHas(call(FIND_MESSAGES, byId).text(), "body2");
-          assertFalse(call(FIND_MESSAGES, byId).text().contains("body1"));
-          assertEquals(22, call(ports.get(1), FIND_MESSAGES, byKey, "").code());
-        });
+    eventually(() -> {
+      assertHas(call(FIND_MESSAGES, byKey).text(), "body1");
+      assertHas(call(FIND_MESSAGES, byId).text(), "body2");
+      assertFalse(call(FIND_MESSAGES, byId).text().contains("body1"));
+      assertEquals(22, call(ports.get(1), FIND_MESSAGES, byKey, "").code());
+    });
   }
 
   /** The retry would give the group the body. */
@@ -501,31 +493,27 @@ class RemotingToolsTest {
       eventually(() -> assertHas(call(LIST_CONSUMERS, member).text(), "\"c1\"", "[\"a\",\"b\"]"));
       eventually(
           () -> assertRefused("has 1 members", call(DELETE_GROUP, Map.of("groupName", "running"))));
-      eventually(
-          () ->
-              assertEquals(
-                  "info",
-                  relayed(GET_RUNNING_INFO, member, consumer, GET_RUNNING_INFO, asked -> "info")
-                      .text()));
+      eventually(() ->
+          assertEquals(
+              "info",
+              relayed(GET_RUNNING_INFO, member, consumer, GET_RUNNING_INFO, asked -> "info")
+                  .text()));
       String offsets =
           new RemotingJson()
               .put("messageQueueTable", new RemotingJson().put(queue(), 7))
               .toString();
       Map<String, String> ofTopic = Map.of("topic", "orders", "group", "running");
-      eventually(
-          () -> {
-            RemotingJson all =
-                json(relayed(ASK_FOR_OFFSETS, ofTopic, consumer, REPORT_OFFSETS, asked -> offsets));
-            assertEquals(7, all.object("consumerTable").object("c1").number(queue()));
-          });
+      eventually(() -> {
+        RemotingJson all =
+            json(relayed(ASK_FOR_OFFSETS, ofTopic, consumer, REPORT_OFFSETS, asked -> offsets));
+        assertEquals(7, all.object("consumerTable").object("c1").number(queue()));
+      });
       Map<String, String> again =
           Map.of("consumerGroup", "running", "msgId", new StoreHost(0, 0).messageId(address(1)));
-      eventually(
-          () ->
-              assertHas(
-                  relayed(CONSUME_DIRECTLY, again, consumer, CONSUME_DIRECTLY, Received::text)
-                      .text(),
-                  "body1"));
+      eventually(() ->
+          assertHas(
+              relayed(CONSUME_DIRECTLY, again, consumer, CONSUME_DIRECTLY, Received::text).text(),
+              "body1"));
       assertEquals(
           1, call(GET_RUNNING_INFO, Map.of("consumerGroup", "other", "clientId", "c1")).code());
     }
@@ -541,22 +529,21 @@ class RemotingToolsTest {
 
   @Test
   void theClusterTableHasBothNamesOfARouteAndEachBrokerOnce() {
-    eventually(
-        () -> {
-          RemotingJson table = ofNameServer(RequestCode.GET_CLUSTER);
-          List<RemotingJson> route = ofNameServer(RequestCode.GET_ROUTE).objects("brokerDatas");
-          var listed = new ArrayList<Integer>();
-          for (RemotingJson broker : route) {
-            String name = broker.text("brokerName");
-            RemotingJson byId =
-                table.object("brokerAddrTable").object(name).object("brokerAddrs").withTextKeys();
-            assertEquals(broker.object("brokerAddrs").text(0), byId.text("0"));
-            assertTrue(table.object("clusterAddrTable").texts("DefaultCluster").contains(name));
-            byId.names().forEach(id -> listed.add(HostPort.parse(byId.text(id)).port()));
-          }
-          assertEquals(2, route.size());
-          assertEquals(ports.stream().sorted().toList(), listed.stream().sorted().toList());
-        });
+    eventually(() -> {
+      RemotingJson table = ofNameServer(RequestCode.GET_CLUSTER);
+      List<RemotingJson> route = ofNameServer(RequestCode.GET_ROUTE).objects("brokerDatas");
+      var listed = new ArrayList<Integer>();
+      for (RemotingJson broker : route) {
+        String name = broker.text("brokerName");
+        RemotingJson byId =
+            table.object("brokerAddrTable").object(name).object("brokerAddrs").withTextKeys();
+        assertEquals(broker.object("brokerAddrs").text(0), byId.text("0"));
+        assertTrue(table.object("clusterAddrTable").texts("DefaultCluster").contains(name));
+        byId.names().forEach(id -> listed.add(HostPort.parse(byId.text(id)).port()));
+      }
+      assertEquals(2, route.size());
+      assertEquals(ports.stream().sorted().toList(), listed.stream().sorted().toList());
+    });
   }
 
   /** Each broker serves a part of the traffic. The tools add up what both names answer. */
@@ -605,31 +592,30 @@ class RemotingToolsTest {
               HEARTBEAT,
               Map.of(),
               "{'clientID':'p1','producerDataSet':[{'groupName':'counted'}]}"));
-      eventually(
-          () -> {
-            assertEquals(3, daySum("SNDBCK_PUT_NUMS", "orders@counted"));
-            assertEquals(3, daySum("TOPIC_PUT_NUMS", "orders"));
-            assertEquals(9, daySum("GROUP_GET_NUMS", "orders@counted"));
-            assertEquals(3 * 19, daySum("TOPIC_PUT_SIZE", "orders"));
-            // A pull does not count the three bytes that frame a record and its body.
-            assertEquals(9 * 16, daySum("GROUP_GET_SIZE", "orders@counted"));
-            assertEquals(
-                1,
-                ofBothNames(RequestCode.LIST_ALL_PRODUCERS, Map.of())
-                    .filter(all -> all.object("data").has("counted"))
-                    .count());
-            assertEquals(
-                1,
-                ofBothNames(GET_PROGRESS, Map.of("consumerGroup", "counted"))
-                    .filter(rows -> rows.object("offsetTable").queues().contains(queue()))
-                    .count());
-            assertEquals(
-                daySum("BROKER_PUT_NUMS", "DefaultCluster"),
-                ports.stream()
-                    .map(port -> json(call(port, GET_BROKER_STATUS, Map.of(), "")).object("table"))
-                    .mapToLong(status -> Long.parseLong(status.text("msgPutTotalTodayNow")))
-                    .sum());
-          });
+      eventually(() -> {
+        assertEquals(3, daySum("SNDBCK_PUT_NUMS", "orders@counted"));
+        assertEquals(3, daySum("TOPIC_PUT_NUMS", "orders"));
+        assertEquals(9, daySum("GROUP_GET_NUMS", "orders@counted"));
+        assertEquals(3 * 19, daySum("TOPIC_PUT_SIZE", "orders"));
+        // A pull does not count the three bytes that frame a record and its body.
+        assertEquals(9 * 16, daySum("GROUP_GET_SIZE", "orders@counted"));
+        assertEquals(
+            1,
+            ofBothNames(RequestCode.LIST_ALL_PRODUCERS, Map.of())
+                .filter(all -> all.object("data").has("counted"))
+                .count());
+        assertEquals(
+            1,
+            ofBothNames(GET_PROGRESS, Map.of("consumerGroup", "counted"))
+                .filter(rows -> rows.object("offsetTable").queues().contains(queue()))
+                .count());
+        assertEquals(
+            daySum("BROKER_PUT_NUMS", "DefaultCluster"),
+            ports.stream()
+                .map(port -> json(call(port, GET_BROKER_STATUS, Map.of(), "")).object("table"))
+                .mapToLong(status -> Long.parseLong(status.text("msgPutTotalTodayNow")))
+                .sum());
+      });
     }
     assertRefused(
         "TOPIC@GROUP",
@@ -659,15 +645,14 @@ class RemotingToolsTest {
               Map.of(),
               "{'clientID':'pop1','consumerDataSet':[{'groupName':'shared','messageModel':'CLUSTERING','subscriptionDataSet':[]}]}"));
 
-      eventually(
-          () -> {
-            assertEquals(
-                2,
-                json(LIST_CONSUMERS, Map.of("consumerGroup", "shared"))
-                    .objects("connectionSet")
-                    .size());
-            assertEquals(3, daySum("GROUP_GET_NUMS", "orders@shared"));
-          });
+      eventually(() -> {
+        assertEquals(
+            2,
+            json(LIST_CONSUMERS, Map.of("consumerGroup", "shared"))
+                .objects("connectionSet")
+                .size());
+        assertEquals(3, daySum("GROUP_GET_NUMS", "orders@shared"));
+      });
     }
   }
 
@@ -815,14 +800,13 @@ class RemotingToolsTest {
         .setMessageType(MessageType.TRANSACTION)
         .getOrphanedTransactionRecoveryDurationBuilder()
         .setSeconds(1);
-    eventually(
-        () ->
-            assertEquals(
-                Code.OK,
-                MessagingServiceGrpc.newBlockingStub(sdk)
-                    .sendMessage(request.build())
-                    .getStatus()
-                    .getCode()));
+    eventually(() ->
+        assertEquals(
+            Code.OK,
+            MessagingServiceGrpc.newBlockingStub(sdk)
+                .sendMessage(request.build())
+                .getStatus()
+                .getCode()));
   }
 
   private static RemotingTestClient connect(int port) {

@@ -221,10 +221,9 @@ class RocketmqImportTest {
   }
 
   private void awaitOrders(long count) {
-    Operator.eventually(
-        () ->
-            assertEquals(
-                count, keel.client().admin().describeTopic("orders").getQueues(0).getEndOffset()));
+    Operator.eventually(() ->
+        assertEquals(
+            count, keel.client().admin().describeTopic("orders").getQueues(0).getEndOffset()));
   }
 
   private List<String> pendingOrders() {

@@ -56,16 +56,15 @@ class SearchTest {
     try (Producer producer =
         KEEL.client().producer().maxBlock(DEADLINE).deliveryTimeout(DEADLINE).open()) {
       IntStream.range(0, MESSAGES)
-          .mapToObj(
-              i ->
-                  producer.send(
-                      OutgoingMessage.builder("orders")
-                          .queue(i % 4)
-                          .messageId("m" + i)
-                          .key("größe-" + i % 9_001)
-                          .tag(i % 99 == 0 ? "rare" : "usual")
-                          .body("body " + i)
-                          .build()))
+          .mapToObj(i ->
+              producer.send(
+                  OutgoingMessage.builder("orders")
+                      .queue(i % 4)
+                      .messageId("m" + i)
+                      .key("größe-" + i % 9_001)
+                      .tag(i % 99 == 0 ? "rare" : "usual")
+                      .body("body " + i)
+                      .build()))
           .toList()
           .forEach(CompletableFuture::join);
     }
@@ -199,10 +198,9 @@ class SearchTest {
         KEEL.client().inspector().explain(found).getEventsList().stream()
             .map(event -> event.getKind().name())
             .toList());
-    eventually(
-        () ->
-            assertEquals(
-                MESSAGES - 1, KEEL.client().inspector().activity(false).getBacklogs(0).getLag()));
+    eventually(() ->
+        assertEquals(
+            MESSAGES - 1, KEEL.client().inspector().activity(false).getBacklogs(0).getLag()));
   }
 
   @Test
@@ -227,19 +225,16 @@ class SearchTest {
                 .group("slow")
                 .topic("retried")
                 .backoff(Duration.ZERO, Duration.ZERO)
-                .listener(
-                    message -> {
-                      throw new IOException("planted");
-                    })
+                .listener(message -> {
+                  throw new IOException("planted");
+                })
                 .open()) {
       for (int queue = 0; queue < 2; queue++) {
         producer.sendSync(OutgoingMessage.builder("retried").queue(queue).body("m").build());
         var place = FoundMessage.newBuilder().setTopic("retried").setQueue(queue).build();
-        eventually(
-            () ->
-                assertHas(
-                    KEEL.client().inspector().explain(place).toString(),
-                    "Attempt 2 of 3 has failed"));
+        eventually(() ->
+            assertHas(
+                KEEL.client().inspector().explain(place).toString(), "Attempt 2 of 3 has failed"));
       }
       assertEquals(4, consumer.stats().deliveredMessages());
     }

@@ -99,7 +99,7 @@ class TimerClientTest {
     createTopic("refusing");
     try (Producer producer = producer().open()) {
       var plain = OutgoingMessage.builder("refusing").queue(0).body("plain");
-      var unused = producer.send(plain.build());
+      var _ = producer.send(plain.build());
       var refused =
           assertThrows(
               RequestRejected.class, () -> producer.sendSync(plain.delayAfterCommit(HOUR).build()));
@@ -120,10 +120,9 @@ class TimerClientTest {
                 .consumer()
                 .group("billing")
                 .topic("order")
-                .listener(
-                    message -> {
-                      throw new IOException("card refused");
-                    })
+                .listener(message -> {
+                  throw new IOException("card refused");
+                })
                 .open()) {
       producer.rollback(producer.sendHalfSync(ofOrder("undone").build())).join();
       producer.recall(producer.sendSync(ofOrder("recalled").delay(HOUR).build())).join();
@@ -141,20 +140,19 @@ class TimerClientTest {
       producer.sendSync(timer("timeout", "A-17", "").messageId("waiting").delay(HOUR).build());
       producer.sendSync(timer("timeout", "other", "").messageId("other").delay(HOUR).build());
 
-      eventually(
-          () ->
-              assertEquals(
-                  Map.of(
-                      "undone", "STORED ROLLED_BACK",
-                      "recalled", "STORED RECALLED",
-                      "failing", "STORED DELIVERED RETURNED DEAD_LETTERED",
-                      "undecided", "STORED",
-                      "first", "STORED REPLACEDsecond",
-                      "second", "STORED CANCELLEDpaid",
-                      "late", "STORED NOTHING_CANCELLED",
-                      "due", "STORED",
-                      "waiting", "STORED"),
-                  eventsOf("A-17")));
+      eventually(() ->
+          assertEquals(
+              Map.of(
+                  "undone", "STORED ROLLED_BACK",
+                  "recalled", "STORED RECALLED",
+                  "failing", "STORED DELIVERED RETURNED DEAD_LETTERED",
+                  "undecided", "STORED",
+                  "first", "STORED REPLACEDsecond",
+                  "second", "STORED CANCELLEDpaid",
+                  "late", "STORED NOTHING_CANCELLED",
+                  "due", "STORED",
+                  "waiting", "STORED"),
+              eventsOf("A-17")));
       assertEquals(1, consumer.stats().deliveredMessages());
     }
 

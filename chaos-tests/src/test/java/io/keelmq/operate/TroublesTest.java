@@ -73,21 +73,20 @@ class TroublesTest {
     "undecided, TRANSACTION_UNDECIDED, transaction is undecided"
   })
   void namesTheCause(String name, String cause, String reason) {
-    eventually(
-        () -> {
-          assertTrue(metric("keelmq_problem{cause=\"" + cause, name) > 0);
-          assertHas(
-              Operator.send(Operator.call(KEEL.console(), "health", "{}")).body(),
-              "\"kind\":\"%s\",\"subject\":\"%s\"".formatted(cause, name));
-          var search =
-              FindMessagesRequest.newBuilder()
-                  .setTopic(name)
-                  .setMessageId(name)
-                  .setPending(name.equals("undecided"));
-          Inspector inspector = KEEL.client().inspector();
-          assertHas(
-              inspector.explain(inspector.find(search.build()).getMessages(0)).toString(), reason);
-        });
+    eventually(() -> {
+      assertTrue(metric("keelmq_problem{cause=\"" + cause, name) > 0);
+      assertHas(
+          Operator.send(Operator.call(KEEL.console(), "health", "{}")).body(),
+          "\"kind\":\"%s\",\"subject\":\"%s\"".formatted(cause, name));
+      var search =
+          FindMessagesRequest.newBuilder()
+              .setTopic(name)
+              .setMessageId(name)
+              .setPending(name.equals("undecided"));
+      Inspector inspector = KEEL.client().inspector();
+      assertHas(
+          inspector.explain(inspector.find(search.build()).getMessages(0)).toString(), reason);
+    });
   }
 
   @Test
@@ -115,17 +114,16 @@ class TroublesTest {
 
   @Test
   void countsByTopicAndGroup() {
-    eventually(
-        () -> {
-          assertEquals(2, metric("rocketmq_messages_in_total", "poison"));
-          assertEquals(4, metric("rocketmq_messages_out_total", "poison"));
-          assertEquals(2, metric("keelmq_consumer_retries_total", "poison"));
-          assertEquals(2, metric("keelmq_delivery_latency_seconds_count", "poison"));
-          assertEquals(2, metric("rocketmq_consumer_lag_messages", "abandoned"));
-          assertEquals(2, metric("rocketmq_consumer_inflight_messages", "stuck"));
-          assertEquals(1, metric("keelmq_delayed_messages", "undecided"));
-          assertEquals(1, metric("rocketmq_half_messages", "undecided"));
-        });
+    eventually(() -> {
+      assertEquals(2, metric("rocketmq_messages_in_total", "poison"));
+      assertEquals(4, metric("rocketmq_messages_out_total", "poison"));
+      assertEquals(2, metric("keelmq_consumer_retries_total", "poison"));
+      assertEquals(2, metric("keelmq_delivery_latency_seconds_count", "poison"));
+      assertEquals(2, metric("rocketmq_consumer_lag_messages", "abandoned"));
+      assertEquals(2, metric("rocketmq_consumer_inflight_messages", "stuck"));
+      assertEquals(1, metric("keelmq_delayed_messages", "undecided"));
+      assertEquals(1, metric("rocketmq_half_messages", "undecided"));
+    });
   }
 
   @Test
@@ -135,10 +133,10 @@ class TroublesTest {
     Files.writeString(
         folder.resolve("prometheus.yml"),
         """
-    global: {scrape_interval: 1s, evaluation_interval: 1s}
-    rule_files: ['%s']
-    scrape_configs: [{job_name: keelmq, static_configs: [{targets: ['%s']}]}]
-    """
+        global: {scrape_interval: 1s, evaluation_interval: 1s}
+        rule_files: ['%s']
+        scrape_configs: [{job_name: keelmq, static_configs: [{targets: ['%s']}]}]
+        """
             .formatted(files.resolve("alerts.yml"), KEEL.console().getAuthority()));
     String address = new PortPlan.Free(new SecureRandom()).place(0, 1).get(0).client().toString();
     var expressions = new ArrayList<String>();
@@ -149,15 +147,14 @@ class TroublesTest {
       panel
           .getAsJsonObject()
           .getAsJsonArray("targets")
-          .forEach(
-              target ->
-                  expressions.add(
-                      target
-                          .getAsJsonObject()
-                          .get("expr")
-                          .getAsString()
-                          .replace("$topic", ".*")
-                          .replace("$__rate_interval", "1m")));
+          .forEach(target ->
+              expressions.add(
+                  target
+                      .getAsJsonObject()
+                      .get("expr")
+                      .getAsString()
+                      .replace("$topic", ".*")
+                      .replace("$__rate_interval", "1m")));
     }
     // With "bool", a comparison has a result also while the alert is silent.
     Pattern.compile("expr: (.*)")

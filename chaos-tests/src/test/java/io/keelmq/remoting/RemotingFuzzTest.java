@@ -33,11 +33,10 @@ class RemotingFuzzTest {
     byte[] frame = sample(encoding);
     Fuzz.of(List.of(Arrays.copyOfRange(frame, FrameCodec.PREFIX_BYTES, frame.length - 1)))
         .refusing(RemotingException.class)
-        .bytes(
-            header -> {
-              FrameCodec.identify(encoding, header);
-              return FrameCodec.decode(encoding, header, ByteString.EMPTY);
-            });
+        .bytes(header -> {
+          FrameCodec.identify(encoding, header);
+          return FrameCodec.decode(encoding, header, ByteString.EMPTY);
+        });
   }
 
   @Test
@@ -46,24 +45,22 @@ class RemotingFuzzTest {
             "{\"mqSet\":[{\"brokerName\":\"b\",\"queueId\":0,\"topic\":\"t\\u0001\"}],\"a\":null}",
             "{\"a\":{0:true,1:-2.5e3},\"b\":{{\"brokerName\":\"b\",\"queueId\":0,\"topic\":\"t\"}:7}}")
         .refusing(RemotingException.class)
-        .bytes(
-            input -> {
-              RemotingJson json = RemotingJson.parse(ByteString.copyFrom(input));
-              assertEquals(json.names().size(), RemotingJson.parse(json.bytes()).names().size());
-              return json;
-            });
+        .bytes(input -> {
+          RemotingJson json = RemotingJson.parse(ByteString.copyFrom(input));
+          assertEquals(json.names().size(), RemotingJson.parse(json.bytes()).names().size());
+          return json;
+        });
   }
 
   @Test
   void readsOrRefusesTheQueuesOfABody() {
     Fuzz.of("{\"mqSet\":[{\"brokerName\":\"b\",\"queueId\":2147483647,\"topic\":\"t\"}]}")
         .refusing(RemotingException.class)
-        .bytes(
-            input ->
-                RemotingJson.parse(ByteString.copyFrom(input)).objects("mqSet").stream()
-                    .map(MessageQueue::of)
-                    .sorted()
-                    .toList());
+        .bytes(input ->
+            RemotingJson.parse(ByteString.copyFrom(input)).objects("mqSet").stream()
+                .map(MessageQueue::of)
+                .sorted()
+                .toList());
   }
 
   @Test
@@ -83,15 +80,13 @@ class RemotingFuzzTest {
             {"topic":"t","expressionType":"SQL92","subVersion":17}]}]}
             """)
         .refusing(RemotingException.class)
-        .bytes(
-            input -> {
-              ByteString body = ByteString.copyFrom(input);
-              var frame =
-                  new Frame(Encoding.JSON, Kind.REQUEST, 34, "JAVA", 409, 7, "", Map.of(), body);
-              return Heartbeat.of(
-                  new Request(
-                      RequestCode.HEARTBEAT, frame, connection, NameScope.GLOBAL, Permit.ALL));
-            });
+        .bytes(input -> {
+          ByteString body = ByteString.copyFrom(input);
+          var frame =
+              new Frame(Encoding.JSON, Kind.REQUEST, 34, "JAVA", 409, 7, "", Map.of(), body);
+          return Heartbeat.of(
+              new Request(RequestCode.HEARTBEAT, frame, connection, NameScope.GLOBAL, Permit.ALL));
+        });
   }
 
   /** Has one field, because the order of several differs from run to run. */

@@ -117,12 +117,11 @@ final class GroupChanges {
     open.add(coming);
     System.out.println(coming + " was added and replaces " + going);
     for (String topic : topics) {
-      repeat(
-          () ->
-              client
-                  .admin()
-                  .alterTopic(
-                      topic, OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), open));
+      repeat(() ->
+          client
+              .admin()
+              .alterTopic(
+                  topic, OptionalInt.empty(), Optional.empty(), OptionalLong.empty(), open));
     }
     repeat(() -> client.admin().drainBrokerGroup(going, true));
     leaving.put(going, "queues that can get more messages");

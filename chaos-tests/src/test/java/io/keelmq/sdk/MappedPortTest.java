@@ -28,11 +28,10 @@ class MappedPortTest {
   void sdksNeedOnlyTheMappedPort() throws Exception {
     try (var forwarder = Forwarder.open();
         var scratch =
-            ScratchCluster.create(
-                options ->
-                    options
-                        .withBrokers(1)
-                        .withBrokerSettings(Map.of("client.advertised", forwarder.address())))) {
+            ScratchCluster.create(options ->
+                options
+                    .withBrokers(1)
+                    .withBrokerSettings(Map.of("client.advertised", forwarder.address())))) {
       LocalCluster cluster = scratch.cluster();
       forwarder.leadTo(cluster.brokers(), broker -> true);
       cluster.start(LocalCluster.START_DEADLINE);

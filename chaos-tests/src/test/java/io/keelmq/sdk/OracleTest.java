@@ -81,11 +81,10 @@ class OracleTest {
     var atRest = KeelmqServers.atRest(cluster, keel.admin());
     return compare(
         OTHERS.stream()
-            .flatMap(
-                client ->
-                    Stream.of(
-                        ScenarioRun.of("resting", client, client.scenarios(), atRest),
-                        ScenarioRun.of("moving", client, client.scenarios(), topicsIn("g0")))));
+            .flatMap(client ->
+                Stream.of(
+                    ScenarioRun.of("resting", client, client.scenarios(), atRest),
+                    ScenarioRun.of("moving", client, client.scenarios(), topicsIn("g0")))));
   }
 
   @TestFactory

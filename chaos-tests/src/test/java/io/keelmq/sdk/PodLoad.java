@@ -74,18 +74,17 @@ public final class PodLoad implements AutoCloseable {
     /** What it needs in the cluster, as lines of a definitions file. */
     public Stream<String> definitions() {
       return topics().stream()
-          .map(
-              topic -> {
-                String lane = topic.substring(topic.indexOf('-') + 1);
-                // Retries of Remoting clients must not count as copies.
-                String kind =
-                    lane.equals("pipelined")
-                        ? "\"type\": \"normal\""
-                        : SdkLoad.isRemoting(name)
-                            ? "\"type\": \"mixed\", \"deduplicate\": \"on\""
-                            : "\"type\": \"" + lane + "\"";
-                return "{\"topic\": \"%s\", %s}".formatted(topic, kind);
-              });
+          .map(topic -> {
+            String lane = topic.substring(topic.indexOf('-') + 1);
+            // Retries of Remoting clients must not count as copies.
+            String kind =
+                lane.equals("pipelined")
+                    ? "\"type\": \"normal\""
+                    : SdkLoad.isRemoting(name)
+                        ? "\"type\": \"mixed\", \"deduplicate\": \"on\""
+                        : "\"type\": \"" + lane + "\"";
+            return "{\"topic\": \"%s\", %s}".formatted(topic, kind);
+          });
     }
   }
 
@@ -126,15 +125,14 @@ public final class PodLoad implements AutoCloseable {
   /** For each program: its sends, and whether it has sent and received after a time. */
   public String progress(long sinceMillis) {
     var parts = new ArrayList<String>();
-    running.forEach(
-        (program, process) ->
-            parts.add(
-                "%s sent=%d failed=%d works=%b"
-                    .formatted(
-                        program.name(),
-                        process.verdict().sent(),
-                        process.verdict().failed(),
-                        process.verdict().worksSince(sinceMillis))));
+    running.forEach((program, process) ->
+        parts.add(
+            "%s sent=%d failed=%d works=%b"
+                .formatted(
+                    program.name(),
+                    process.verdict().sent(),
+                    process.verdict().failed(),
+                    process.verdict().worksSince(sinceMillis))));
     return String.join(", ", parts);
   }
 
@@ -171,21 +169,20 @@ public final class PodLoad implements AutoCloseable {
   public List<String> judge(
       Function<List<String>, Stream<String>> bodies, List<Outage> outages, List<Outage> resets) {
     var broken = new ArrayList<String>();
-    running.forEach(
-        (program, process) -> {
-          var copies = new HashMap<String, Integer>();
-          bodies.apply(program.topics()).forEach(body -> copies.merge(body, 1, Integer::sum));
-          String name = program.name();
-          var excused = new ArrayList<>(outages);
-          if (SdkLoad.isRemoting(name)) {
-            excused.addAll(resets);
-          }
-          SdkLoad.Result result =
-              SdkLoad.judge(
-                  name, process.verdict(), copies, SdkLoad.mustSucceed(name), kind -> excused);
-          result.lines().forEach(line -> System.out.println(logs.getFileName() + ": " + line));
-          broken.addAll(result.broken());
-        });
+    running.forEach((program, process) -> {
+      var copies = new HashMap<String, Integer>();
+      bodies.apply(program.topics()).forEach(body -> copies.merge(body, 1, Integer::sum));
+      String name = program.name();
+      var excused = new ArrayList<>(outages);
+      if (SdkLoad.isRemoting(name)) {
+        excused.addAll(resets);
+      }
+      SdkLoad.Result result =
+          SdkLoad.judge(
+              name, process.verdict(), copies, SdkLoad.mustSucceed(name), kind -> excused);
+      result.lines().forEach(line -> System.out.println(logs.getFileName() + ": " + line));
+      broken.addAll(result.broken());
+    });
     return broken;
   }
 

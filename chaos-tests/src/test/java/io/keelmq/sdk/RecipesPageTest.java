@@ -48,7 +48,7 @@ class RecipesPageTest {
 
   @TempDir Path folder;
 
-  private enum Client {
+  enum Client {
     REMOTING_5,
     REMOTING_4,
     SDK;

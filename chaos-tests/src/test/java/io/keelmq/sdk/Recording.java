@@ -68,10 +68,9 @@ class Recording {
     }
     assertAll(
         ScenarioRunner.run(runs).stream()
-            .flatMap(
-                seen ->
-                    seen.scenarios().stream()
-                        .map(scenario -> () -> write(seen.client(), scenario, seen.of(scenario)))));
+            .flatMap(seen ->
+                seen.scenarios().stream()
+                    .map(scenario -> () -> write(seen.client(), scenario, seen.of(scenario)))));
   }
 
   private static void write(ScenarioClient client, String scenario, List<String> seen)

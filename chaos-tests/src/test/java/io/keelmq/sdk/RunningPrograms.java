@@ -44,12 +44,11 @@ final class RunningPrograms implements AutoCloseable {
   void await(List<String> wanted) {
     Awaitility.await()
         .atMost(PRINT_WITHIN)
-        .untilAsserted(
-            () -> {
-              var missing = new ArrayList<>(wanted);
-              missing.removeAll(lines());
-              assertEquals(List.of(), missing, () -> ChildProcess.tail(output));
-            });
+        .untilAsserted(() -> {
+          var missing = new ArrayList<>(wanted);
+          missing.removeAll(lines());
+          assertEquals(List.of(), missing, () -> ChildProcess.tail(output));
+        });
   }
 
   @Override

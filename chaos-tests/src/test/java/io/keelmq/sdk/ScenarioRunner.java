@@ -64,20 +64,17 @@ final class ScenarioRunner {
     var answers = new PrintWriter(process.outputWriter(UTF_8), true);
     try (var copy = new PrintWriter(Files.newBufferedWriter(Path.of(run.log() + ".out")), true)) {
       Future<?> reading =
-          threads.submit(
-              () ->
-                  process
-                      .inputReader(UTF_8)
-                      .lines()
-                      .forEach(
-                          line -> {
-                            copy.println(line);
-                            output.add(line);
-                            if (line.startsWith("ASK ")) {
-                              requests.add(
-                                  threads.submit(() -> answer(run, line, answers, output)));
-                            }
-                          }));
+          threads.submit(() ->
+              process
+                  .inputReader(UTF_8)
+                  .lines()
+                  .forEach(line -> {
+                    copy.println(line);
+                    output.add(line);
+                    if (line.startsWith("ASK ")) {
+                      requests.add(threads.submit(() -> answer(run, line, answers, output)));
+                    }
+                  }));
       assertTrue(
           process.waitFor(RUN_WITHIN.toSeconds(), TimeUnit.SECONDS), "no end of " + run.log());
       reading.get();

@@ -86,23 +86,20 @@ class SdkTeamsTest {
             "Topic:bank-t",
             "other-group",
             "Sub on Group:bank-g")
-        .forEach(
-            (step, reason) ->
-                assertTrue(
-                    lines.stream()
-                        .anyMatch(
-                            line ->
-                                line.startsWith(step + " FAILED")
-                                    && (line.contains(reason) || hidesTheReason(toolchain, line))),
-                    () -> step + ": " + lines));
+        .forEach((step, reason) ->
+            assertTrue(
+                lines.stream()
+                    .anyMatch(line ->
+                        line.startsWith(step + " FAILED")
+                            && (line.contains(reason) || hidesTheReason(toolchain, line))),
+                () -> step + ": " + lines));
     Path audit = scratch.cluster().dataDir(scratch.cluster().leader()).resolve("audit/audit.log");
     await("the audit log has the refusal")
         .atMost(DEADLINE)
-        .until(
-            () ->
-                Files.readString(audit)
-                    .contains(
-                        "user " + team + " at 127.0.0.1 needs Pub or Sub or Get on Topic:bank-t"));
+        .until(() ->
+            Files.readString(audit)
+                .contains(
+                    "user " + team + " at 127.0.0.1 needs Pub or Sub or Get on Topic:bank-t"));
     assertEquals(0, root.admin().describeTopic("bank-t").getQueues(0).getEndOffset());
     assertTrue(
         root.admin().consumerGroups().stream()

@@ -157,11 +157,10 @@ class SdkTest {
     return DynamicContainer.dynamicContainer(
         run.name(),
         run.scenarios().stream()
-            .map(
-                scenario ->
-                    DynamicTest.dynamicTest(
-                        run.name() + " " + scenario,
-                        () -> result(outcome).check(scenario, () -> NodeLogs.warnings(cluster)))));
+            .map(scenario ->
+                DynamicTest.dynamicTest(
+                    run.name() + " " + scenario,
+                    () -> result(outcome).check(scenario, () -> NodeLogs.warnings(cluster)))));
   }
 
   /** Throws the task's own exception, so that a missing tool skips the test. */

@@ -233,11 +233,10 @@ class SdkVerdictTest {
     assertEquals(
         kinds,
         all.stream()
-            .flatMap(
-                kind ->
-                    verdict
-                        .failuresOutside(episode.excuse(client, kind).stream().toList(), kind)
-                        .stream())
+            .flatMap(kind ->
+                verdict
+                    .failuresOutside(episode.excuse(client, kind).stream().toList(), kind)
+                    .stream())
             .map(Event.Call::kind)
             .collect(Collectors.joining(" ")));
   }

@@ -71,12 +71,11 @@ class TextFuzzTest {
   void writesAddressesAsItParsesThem() {
     Fuzz.of("host:1", "[::1]:8081;127.0.0.1:65535, a-b.c:0,")
         .refusing(IllegalArgumentException.class)
-        .text(
-            text -> {
-              List<HostPort> addresses = HostPort.parseList(text);
-              addresses.forEach(each -> assertEquals(each, HostPort.parse(each.toString())));
-              return addresses;
-            });
+        .text(text -> {
+          List<HostPort> addresses = HostPort.parseList(text);
+          addresses.forEach(each -> assertEquals(each, HostPort.parse(each.toString())));
+          return addresses;
+        });
   }
 
   @Test

@@ -28,11 +28,10 @@ class CertificateFuzzTest {
     Fuzz.of(sample.certificatePem() + sample.keyPem())
         .refusing(GeneralSecurityException.class)
         .inputs(300)
-        .text(
-            pem -> {
-              var file = new Pem("file", pem);
-              file.keyOf(file);
-              return Identity.of(file.certificates()[0]);
-            });
+        .text(pem -> {
+          var file = new Pem("file", pem);
+          file.keyOf(file);
+          return Identity.of(file.certificates()[0]);
+        });
   }
 }

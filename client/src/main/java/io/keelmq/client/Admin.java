@@ -533,13 +533,9 @@ public final class Admin {
       throw new IllegalArgumentException("seek without a queue: expected at least one");
     }
     var targets = new ArrayList<SeekOffsetsRequest.Target>();
-    to.forEach(
-        (queue, start) ->
-            targets.add(
-                SeekOffsetsRequest.Target.newBuilder()
-                    .setQueue(queue)
-                    .setFrom(place(start))
-                    .build()));
+    to.forEach((queue, start) ->
+        targets.add(
+            SeekOffsetsRequest.Target.newBuilder().setQueue(queue).setFrom(place(start)).build()));
     return spread().seek(newSeek(consumerGroup, topic).build(), targets);
   }
 
@@ -570,15 +566,14 @@ public final class Admin {
             // Without a name, brokers find the group that has the queue.
             "",
             timeout)
-        .thenApply(
-            stored ->
-                new Receipt(
-                    request.getTopic(),
-                    stored.getQueue(),
-                    stored.getHeldId().isEmpty() ? stored.getOffset() : Receipt.NO_OFFSET,
-                    request.getMessage().getMessageId(),
-                    stored.getDuplicate(),
-                    stored.getHeldId()));
+        .thenApply(stored ->
+            new Receipt(
+                request.getTopic(),
+                stored.getQueue(),
+                stored.getHeldId().isEmpty() ? stored.getOffset() : Receipt.NO_OFFSET,
+                request.getMessage().getMessageId(),
+                stored.getDuplicate(),
+                stored.getHeldId()));
   }
 
   /**

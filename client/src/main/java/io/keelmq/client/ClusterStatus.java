@@ -82,13 +82,12 @@ public record ClusterStatus(List<NameServerState> nameServers, List<GroupState> 
     /** One sentence for each node name that several running brokers have. */
     public List<String> duplicateNodes() {
       return route.getDuplicateNodesList().stream()
-          .map(
-              each ->
-                  "%d brokers report as %s: %s"
-                      .formatted(
-                          each.getClientAddressesCount(),
-                          each.getNode(),
-                          String.join(", ", each.getClientAddressesList())))
+          .map(each ->
+              "%d brokers report as %s: %s"
+                  .formatted(
+                      each.getClientAddressesCount(),
+                      each.getNode(),
+                      String.join(", ", each.getClientAddressesList())))
           .toList();
     }
 

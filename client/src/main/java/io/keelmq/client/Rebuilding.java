@@ -134,11 +134,10 @@ public final class Rebuilding {
     }
     ReplicaStatus reported =
         status(requireVoter(members, wrong))
-            .orElseThrow(
-                () ->
-                    refused(
-                        "%s does not answer: start its broker, or empty its data folder and then start it"
-                            .formatted(wrong)));
+            .orElseThrow(() ->
+                refused(
+                    "%s does not answer: start its broker, or empty its data folder and then start it"
+                        .formatted(wrong)));
     return haveSameRows(reported, right.get()) ? "" : reported.getPeerId();
   }
 

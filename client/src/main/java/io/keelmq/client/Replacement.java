@@ -237,10 +237,9 @@ public final class Replacement {
       case AWAIT_VOTE ->
           find(members, coming)
               .filter(member -> member.getStage() != MemberStage.ANNOUNCED)
-              .map(
-                  member ->
-                      "%s joins as incarnation %d; %s is still a member"
-                          .formatted(coming, member.getJoiningIncarnation(), leaving))
+              .map(member ->
+                  "%s joins as incarnation %d; %s is still a member"
+                      .formatted(coming, member.getJoiningIncarnation(), leaving))
               .orElse(
                   "%s may join: start its broker with an empty data folder; %s is still a member"
                       .formatted(coming, leaving));

@@ -90,15 +90,14 @@ class BrokerReplacementTest {
     return new ClusterStatus(
         List.of(),
         groups.values().stream()
-            .map(
-                group ->
-                    new GroupState(
-                        BrokerGroupRoute.newBuilder()
-                            .setClusterId("c")
-                            .setBrokerGroup(group.name)
-                            .build(),
-                        List.of(),
-                        group.isLeaderless ? List.of() : group.members()))
+            .map(group ->
+                new GroupState(
+                    BrokerGroupRoute.newBuilder()
+                        .setClusterId("c")
+                        .setBrokerGroup(group.name)
+                        .build(),
+                    List.of(),
+                    group.isLeaderless ? List.of() : group.members()))
             .toList());
   }
 

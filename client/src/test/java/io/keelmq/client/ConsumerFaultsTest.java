@@ -51,12 +51,11 @@ class ConsumerFaultsTest extends ConsumerFixture {
         consumer()
             .maxInFlight(20)
             .concurrency(4)
-            .listener(
-                message -> {
-                  seen.add(message.toString());
-                  deliveries.incrementAndGet();
-                  return Verdict.ACK;
-                })
+            .listener(message -> {
+              seen.add(message.toString());
+              deliveries.incrementAndGet();
+              return Verdict.ACK;
+            })
             .open()) {
       Progress.untilEquals(6_000, () -> group.consumers.leases.acknowledged());
       System.out.println(consumer.stats());

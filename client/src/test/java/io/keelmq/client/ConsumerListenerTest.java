@@ -49,24 +49,22 @@ class ConsumerListenerTest extends ConsumerFixture {
         consumer()
             .concurrency(4)
             .backoff(Duration.ZERO, Duration.ZERO)
-            .listener(
-                message -> {
-                  assertTrue(running.add(message.messageGroup()), "two of one message group");
-                  try {
-                    most.accumulateAndGet(together.incrementAndGet(), Math::max);
-                    int number = Integer.parseInt(message.bodyText().split("/", 2)[1]);
-                    if (number % 7 == 3 && message.attempt() == 1) {
-                      failures.incrementAndGet();
-                      throw new IllegalStateException("not this time");
-                    }
-                    done.computeIfAbsent(message.messageGroup(), g -> new ArrayList<>())
-                        .add(number);
-                    return Verdict.ACK;
-                  } finally {
-                    together.decrementAndGet();
-                    running.remove(message.messageGroup());
-                  }
-                })
+            .listener(message -> {
+              assertTrue(running.add(message.messageGroup()), "two of one message group");
+              try {
+                most.accumulateAndGet(together.incrementAndGet(), Math::max);
+                int number = Integer.parseInt(message.bodyText().split("/", 2)[1]);
+                if (number % 7 == 3 && message.attempt() == 1) {
+                  failures.incrementAndGet();
+                  throw new IllegalStateException("not this time");
+                }
+                done.computeIfAbsent(message.messageGroup(), g -> new ArrayList<>()).add(number);
+                return Verdict.ACK;
+              } finally {
+                together.decrementAndGet();
+                running.remove(message.messageGroup());
+              }
+            })
             .open()) {
       Progress.untilEquals(
           (long) groups * each,
@@ -132,15 +130,14 @@ class ConsumerListenerTest extends ConsumerFixture {
         consumer()
             .concurrency(8)
             .backoff(Duration.ZERO, Duration.ZERO)
-            .listener(
-                message -> {
-                  if (message.offset() % 7 == 3 && message.attempt() == 1) {
-                    return Verdict.nack(Duration.ZERO);
-                  }
-                  done.computeIfAbsent(message.queue(), queue -> new CopyOnWriteArrayList<>())
-                      .add(message.offset());
-                  return Verdict.ACK;
-                })
+            .listener(message -> {
+              if (message.offset() % 7 == 3 && message.attempt() == 1) {
+                return Verdict.nack(Duration.ZERO);
+              }
+              done.computeIfAbsent(message.queue(), queue -> new CopyOnWriteArrayList<>())
+                  .add(message.offset());
+              return Verdict.ACK;
+            })
             .open()) {
       Progress.untilEquals(
           200L,
@@ -177,19 +174,18 @@ class ConsumerListenerTest extends ConsumerFixture {
         consumer()
             .concurrency(8)
             .backoff(Duration.ZERO, Duration.ZERO)
-            .listener(
-                message -> {
-                  int number = Integer.parseInt(message.bodyText());
-                  int expected = next.getOrDefault(message.messageGroup(), 0);
-                  if (number != expected) {
-                    outOfOrder.incrementAndGet();
-                  }
-                  if (message.attempt() <= 2) {
-                    return null;
-                  }
-                  next.put(message.messageGroup(), number + 1);
-                  return Verdict.ACK;
-                })
+            .listener(message -> {
+              int number = Integer.parseInt(message.bodyText());
+              int expected = next.getOrDefault(message.messageGroup(), 0);
+              if (number != expected) {
+                outOfOrder.incrementAndGet();
+              }
+              if (message.attempt() <= 2) {
+                return null;
+              }
+              next.put(message.messageGroup(), number + 1);
+              return Verdict.ACK;
+            })
             .open()) {
       Progress.untilEquals(
           groups * 5L,
@@ -234,19 +230,18 @@ class ConsumerListenerTest extends ConsumerFixture {
     try (Consumer consumer =
         consumer()
             .backoff(Duration.ofSeconds(2), Duration.ofSeconds(3))
-            .listener(
-                message -> {
-                  if (message.attempt() == 3) {
-                    return Verdict.ACK;
-                  }
-                  return switch (message.bodyText()) {
-                    case "ack" -> Verdict.ACK;
-                    case "nack" -> Verdict.nack(Duration.ofSeconds(7));
-                    case "dead" -> Verdict.deadLetter();
-                    case "throw" -> throw new java.io.IOException("on purpose");
-                    default -> null;
-                  };
-                })
+            .listener(message -> {
+              if (message.attempt() == 3) {
+                return Verdict.ACK;
+              }
+              return switch (message.bodyText()) {
+                case "ack" -> Verdict.ACK;
+                case "nack" -> Verdict.nack(Duration.ofSeconds(7));
+                case "dead" -> Verdict.deadLetter();
+                case "throw" -> throw new java.io.IOException("on purpose");
+                default -> null;
+              };
+            })
             .open()) {
       Progress.untilEquals(
           4,
@@ -271,13 +266,12 @@ class ConsumerListenerTest extends ConsumerFixture {
     var first = new AtomicInteger();
     try (Consumer consumer =
         consumer()
-            .listener(
-                message -> {
-                  if (first.getAndIncrement() == 0) {
-                    throw new StackOverflowError("on purpose");
-                  }
-                  return Verdict.ACK;
-                })
+            .listener(message -> {
+              if (first.getAndIncrement() == 0) {
+                throw new StackOverflowError("on purpose");
+              }
+              return Verdict.ACK;
+            })
             .open()) {
       // The error ends the listener's thread, which this test is about.
       Progress.untilEquals(
@@ -300,12 +294,11 @@ class ConsumerListenerTest extends ConsumerFixture {
     Consumer consumer =
         consumer()
             .closeTimeout(LONG)
-            .listener(
-                message -> {
-                  began.complete(null);
-                  mayEnd.get(60, TimeUnit.SECONDS);
-                  return Verdict.ACK;
-                })
+            .listener(message -> {
+              began.complete(null);
+              mayEnd.get(60, TimeUnit.SECONDS);
+              return Verdict.ACK;
+            })
             .open();
     began.get(60, TimeUnit.SECONDS);
     Progress.until(consumer::stats, stats -> stats.heldMessages() == 50);
@@ -334,17 +327,16 @@ class ConsumerListenerTest extends ConsumerFixture {
     Consumer consumer =
         consumer()
             .closeTimeout(Duration.ofMillis(200))
-            .listener(
-                message -> {
-                  began.complete(message);
-                  try {
-                    new CompletableFuture<Void>().get();
-                  } catch (InterruptedException e) {
-                    interrupted.complete(null);
-                    throw e;
-                  }
-                  return Verdict.ACK;
-                })
+            .listener(message -> {
+              began.complete(message);
+              try {
+                new CompletableFuture<Void>().get();
+              } catch (InterruptedException e) {
+                interrupted.complete(null);
+                throw e;
+              }
+              return Verdict.ACK;
+            })
             .open();
     ConsumedMessage message = began.get(60, TimeUnit.SECONDS);
 
@@ -365,21 +357,19 @@ class ConsumerListenerTest extends ConsumerFixture {
         consumer()
             .renew(false)
             .invisibleDuration(Duration.ofSeconds(1))
-            .listener(
-                message -> {
-                  if (message.bodyText().equals("b")) {
-                    second.incrementAndGet();
-                    return Verdict.ACK;
-                  }
-                  group.consumers.paused = true;
-                  // Longer than the lease of b, which waits for the listener.
-                  long began = System.nanoTime();
-                  await("the lease of b ends")
-                      .atMost(LONG)
-                      .until(
-                          () -> System.nanoTime() - began > TimeUnit.MILLISECONDS.toNanos(1_100));
-                  return Verdict.ACK;
-                })
+            .listener(message -> {
+              if (message.bodyText().equals("b")) {
+                second.incrementAndGet();
+                return Verdict.ACK;
+              }
+              group.consumers.paused = true;
+              // Longer than the lease of b, which waits for the listener.
+              long began = System.nanoTime();
+              await("the lease of b ends")
+                  .atMost(LONG)
+                  .until(() -> System.nanoTime() - began > TimeUnit.MILLISECONDS.toNanos(1_100));
+              return Verdict.ACK;
+            })
             .open()) {
       Progress.untilTrue(
           () ->
@@ -406,13 +396,12 @@ class ConsumerListenerTest extends ConsumerFixture {
     var refused = new CompletableFuture<Void>();
     try (Consumer consumer =
         consumer()
-            .listener(
-                message -> {
-                  assertThrows(
-                      IllegalStateException.class, () -> self.get(60, TimeUnit.SECONDS).close());
-                  refused.complete(null);
-                  return Verdict.ACK;
-                })
+            .listener(message -> {
+              assertThrows(
+                  IllegalStateException.class, () -> self.get(60, TimeUnit.SECONDS).close());
+              refused.complete(null);
+              return Verdict.ACK;
+            })
             .open()) {
       self.complete(consumer);
       refused.get(60, TimeUnit.SECONDS);

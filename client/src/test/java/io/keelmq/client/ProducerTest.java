@@ -68,21 +68,20 @@ class ProducerTest {
     var random = Seeds.random(1);
     var faults = new AtomicInteger(200);
     Fate[] all = Fate.values();
-    group.fates(
-        (replica, batch) -> {
-          synchronized (random) {
-            if (random.nextInt(4) != 0 || faults.get() <= 0) {
-              return Fate.STORED;
-            }
-            faults.decrementAndGet();
-            if (random.nextInt(4) == 0) {
-              group.lead(random.nextInt(3));
-            }
-            Fate fate = all[random.nextInt(all.length)];
-            // A silent stream takes seconds; another test covers it.
-            return fate == Fate.FROZEN ? Fate.LOST_AND_BROKEN : fate;
-          }
-        });
+    group.fates((replica, batch) -> {
+      synchronized (random) {
+        if (random.nextInt(4) != 0 || faults.get() <= 0) {
+          return Fate.STORED;
+        }
+        faults.decrementAndGet();
+        if (random.nextInt(4) == 0) {
+          group.lead(random.nextInt(3));
+        }
+        Fate fate = all[random.nextInt(all.length)];
+        // A silent stream takes seconds; another test covers it.
+        return fate == Fate.FROZEN ? Fate.LOST_AND_BROKEN : fate;
+      }
+    });
     int messages = 6_000;
     var results = new ArrayList<CompletableFuture<Receipt>>();
 
@@ -154,12 +153,11 @@ class ProducerTest {
 
     try (Producer producer = client.producer().open()) {
       producer.sendSync(keyed("a", "first"));
-      group.fates(
-          (replica, batch) -> {
-            sent.join();
-            mostBytes.accumulateAndGet(batch.getRuns(0).getRecords().size(), Math::max);
-            return Fate.STORED;
-          });
+      group.fates((replica, batch) -> {
+        sent.join();
+        mostBytes.accumulateAndGet(batch.getRuns(0).getRecords().size(), Math::max);
+        return Fate.STORED;
+      });
       for (int i = 0; i < 3_000; i++) {
         producer.send(keyed("a", "x".repeat(1_000)));
       }
@@ -205,11 +203,10 @@ class ProducerTest {
         client.producer().batchMessages(1).maxInFlightBatches(1).deliveryTimeout(timeout).open()) {
       producer.sendSync(keyed("a", "0"));
       var arrived = new CompletableFuture<Void>();
-      group.fates(
-          (replica, batch) -> {
-            arrived.complete(null);
-            return Fate.FROZEN;
-          });
+      group.fates((replica, batch) -> {
+        arrived.complete(null);
+        return Fate.FROZEN;
+      });
       var written = producer.send(keyed("a", "1"));
       var waiting = producer.send(keyed("a", "2"));
       arrived.get(1, TimeUnit.MINUTES);
@@ -223,7 +220,7 @@ class ProducerTest {
       group.fates((replica, batch) -> Fate.STORED);
       producer.sendSync(keyed("a", "3"));
       var stored = group.log.bodies("orders", QueueChoice.queueOf("a", 4));
-      assertEquals("3", stored.get(stored.size() - 1));
+      assertEquals("3", stored.getLast());
       assertEquals(0, Collections.frequency(stored, "2"));
     }
   }
@@ -338,15 +335,13 @@ class ProducerTest {
       // On a starved machine, the time of a message can end before its refusal arrives.
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () -> {
-                var failure =
-                    assertThrows(Unavailable.class, () -> producer.sendSync(keyed("a", "1")));
-                assertEquals(Code.TOO_MANY_REQUESTS, failure.code());
-                assertEquals(
-                    "not stored: Topic:orders has reached its quota storage_bytes=10 at this broker",
-                    failure.getMessage());
-              });
+          .untilAsserted(() -> {
+            var failure = assertThrows(Unavailable.class, () -> producer.sendSync(keyed("a", "1")));
+            assertEquals(Code.TOO_MANY_REQUESTS, failure.code());
+            assertEquals(
+                "not stored: Topic:orders has reached its quota storage_bytes=10 at this broker",
+                failure.getMessage());
+          });
     }
     assertEquals(List.of(), group.log.allBodies("orders"));
   }

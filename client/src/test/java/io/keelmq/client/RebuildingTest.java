@@ -46,14 +46,13 @@ class RebuildingTest {
     public List<GroupReplica> members() {
       var members =
           stages.entrySet().stream()
-              .map(
-                  each ->
-                      GroupReplica.newBuilder()
-                          .setNode(each.getKey())
-                          .setStage(each.getValue())
-                          .setIncarnation(incarnations.get(each.getKey()))
-                          .setClientAddress(each.getKey())
-                          .build())
+              .map(each ->
+                  GroupReplica.newBuilder()
+                      .setNode(each.getKey())
+                      .setStage(each.getValue())
+                      .setIncarnation(incarnations.get(each.getKey()))
+                      .setClientAddress(each.getKey())
+                      .build())
               .toList();
       stages.replaceAll((node, stage) -> MemberStage.VOTER);
       return members;
@@ -189,7 +188,7 @@ class RebuildingTest {
         refused.getMessage());
     group.onRebuild = () -> {};
     rebuild("n2", "n1");
-    assertEquals("n2 votes, with the state of n1", reported.get(reported.size() - 1));
+    assertEquals("n2 votes, with the state of n1", reported.getLast());
   }
 
   @Test

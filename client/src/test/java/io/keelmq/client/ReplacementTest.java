@@ -127,7 +127,7 @@ class ReplacementTest {
 
     assertEquals(List.of("add n4", "remove n2"), group.calls);
     assertEquals(List.of("n1", "n3", "n4"), List.copyOf(group.members.keySet()));
-    assertEquals("n4 votes and has replaced n2", reported.get(reported.size() - 1));
+    assertEquals("n4 votes and has replaced n2", reported.getLast());
   }
 
   @Test

@@ -101,11 +101,10 @@ class TracingTest extends ConsumerFixture {
             .consumer()
             .group("billing")
             .topic("orders")
-            .listener(
-                message -> {
-                  seen.complete(Context.current());
-                  return Verdict.ACK;
-                })
+            .listener(message -> {
+              seen.complete(Context.current());
+              return Verdict.ACK;
+            })
             .open()) {
       Progress.until(consumer::stats, stats -> stats.acknowledgedMessages() == 1);
     }
@@ -131,10 +130,9 @@ class TracingTest extends ConsumerFixture {
                 .consumer()
                 .group("billing")
                 .topic("orders")
-                .listener(
-                    message -> {
-                      throw new IllegalStateException("card expired");
-                    })
+                .listener(message -> {
+                  throw new IllegalStateException("card expired");
+                })
                 .open()) {
       var blankKey = OutgoingMessage.builder("orders").key(" ").build();
       assertThrows(RequestRejected.class, () -> producer.send(blankKey));

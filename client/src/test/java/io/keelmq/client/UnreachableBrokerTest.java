@@ -83,15 +83,14 @@ class UnreachableBrokerTest extends ConsumerFixture {
     // The port of a server closes a moment after its shutdown.
     await()
         .atMost(LONG)
-        .untilAsserted(
-            () ->
-                assertEquals(
-                    List.of(
-                        "n0 true ",
-                        "n1 false ",
-                        "n2 false connection refused",
-                        "n9 false n1 answers at its last known address"),
-                    texts(admin.clusterStatusOfAllVoters().groups().get(0).replicas())));
+        .untilAsserted(() ->
+            assertEquals(
+                List.of(
+                    "n0 true ",
+                    "n1 false ",
+                    "n2 false connection refused",
+                    "n9 false n1 answers at its last known address"),
+                texts(admin.clusterStatusOfAllVoters().groups().get(0).replicas())));
   }
 
   private void aNewClientSendsConsumesAndReads() {

@@ -139,11 +139,10 @@ final class BrokerGroupRegistry {
   private boolean forget(Predicate<RegisteredBrokerGroup> which) {
     List<String> gone =
         groups.values().stream().filter(which).map(RegisteredBrokerGroup::name).toList();
-    gone.forEach(
-        name -> {
-          groups.remove(name);
-          topics.replace(name, List.of());
-        });
+    gone.forEach(name -> {
+      groups.remove(name);
+      topics.replace(name, List.of());
+    });
     return !gone.isEmpty();
   }
 
@@ -165,15 +164,14 @@ final class BrokerGroupRegistry {
   /** The route of a topic for SDKs; empty if no group reports the topic. */
   Optional<TopicPlace> place(String topic) {
     return layout(topic)
-        .map(
-            layout -> {
-              List<RegisteredBrokerGroup> having =
-                  layout.groups().stream().flatMap(name -> group(name).stream()).toList();
-              RouteShaper.Place inner = forSdks(layout, having, false);
-              boolean hasOuter = having.stream().anyMatch(RegisteredBrokerGroup::hasOuterAddresses);
-              return new TopicPlace(
-                  inner, hasOuter ? forSdks(layout, having, true) : inner, calls(having));
-            });
+        .map(layout -> {
+          List<RegisteredBrokerGroup> having =
+              layout.groups().stream().flatMap(name -> group(name).stream()).toList();
+          RouteShaper.Place inner = forSdks(layout, having, false);
+          boolean hasOuter = having.stream().anyMatch(RegisteredBrokerGroup::hasOuterAddresses);
+          return new TopicPlace(
+              inner, hasOuter ? forSdks(layout, having, true) : inner, calls(having));
+        });
   }
 
   private static RouteShaper.Place forSdks(

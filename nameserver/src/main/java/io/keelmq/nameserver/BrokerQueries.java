@@ -54,11 +54,10 @@ final class BrokerQueries {
     var request = DescribeTopicRequest.newBuilder().setTopic(name).build();
     return ask(AdminGrpc.getDescribeTopicMethod(), request, TOPIC_MILLIS)
         .thenApply(found -> Optional.of(TopicLayout.of(found, "")))
-        .exceptionallyCompose(
-            failure ->
-                StatusDetails.fromThrowable(failure).getCode() == Code.TOPIC_NOT_FOUND
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            StatusDetails.fromThrowable(failure).getCode() == Code.TOPIC_NOT_FOUND
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : CompletableFuture.failedFuture(failure));
   }
 
   /** The names of all consumer groups, whoever may see them. Fails if no broker answers. */
@@ -67,9 +66,8 @@ final class BrokerQueries {
             AdminGrpc.getListConsumerGroupsMethod(),
             ListConsumerGroupsRequest.getDefaultInstance(),
             LIST_MILLIS)
-        .thenApply(
-            all ->
-                all.getConsumerGroupsList().stream().map(ConsumerGroup::getConsumerGroup).toList());
+        .thenApply(all ->
+            all.getConsumerGroupsList().stream().map(ConsumerGroup::getConsumerGroup).toList());
   }
 
   /** Any broker gives a call that names no group to the one with the catalogue. */

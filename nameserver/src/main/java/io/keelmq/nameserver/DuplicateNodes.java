@@ -42,20 +42,19 @@ final class DuplicateNodes {
    */
   List<DuplicateNode> among(Map<String, Replica> replicas) {
     var duplicates = new ArrayList<DuplicateNode>();
-    replicas.forEach(
-        (node, replica) -> {
-          var addresses = new TreeSet<String>();
-          if (replica.isPresent()) {
-            addresses.add(replica.report().getClientAddress());
-          }
-          byStream.values().stream()
-              .filter(ignored -> ignored.node().equals(node))
-              .forEach(ignored -> addresses.add(ignored.clientAddress()));
-          if (addresses.size() > 1) {
-            duplicates.add(
-                DuplicateNode.newBuilder().setNode(node).addAllClientAddresses(addresses).build());
-          }
-        });
+    replicas.forEach((node, replica) -> {
+      var addresses = new TreeSet<String>();
+      if (replica.isPresent()) {
+        addresses.add(replica.report().getClientAddress());
+      }
+      byStream.values().stream()
+          .filter(ignored -> ignored.node().equals(node))
+          .forEach(ignored -> addresses.add(ignored.clientAddress()));
+      if (addresses.size() > 1) {
+        duplicates.add(
+            DuplicateNode.newBuilder().setNode(node).addAllClientAddresses(addresses).build());
+      }
+    });
     return duplicates;
   }
 }

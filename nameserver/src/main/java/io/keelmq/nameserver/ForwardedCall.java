@@ -84,12 +84,11 @@ final class ForwardedCall<Q, R> {
       end(e.getMessage());
       return;
     }
-    context.run(
-        () ->
-            ClientCalls.asyncUnaryCall(
-                channel.newCall(method, CallOptions.DEFAULT.withDeadline(deadline.orElse(null))),
-                request,
-                Observers.of(out::onNext, failure -> failed(replica, failure), out::onCompleted)));
+    context.run(() ->
+        ClientCalls.asyncUnaryCall(
+            channel.newCall(method, CallOptions.DEFAULT.withDeadline(deadline.orElse(null))),
+            request,
+            Observers.of(out::onNext, failure -> failed(replica, failure), out::onCompleted)));
   }
 
   private void again(String reason) {

@@ -267,26 +267,23 @@ final class RegisteredBrokerGroup {
    */
   private Map<String, HostPort> reportedVoters() {
     var heard = new TreeMap<String, HostPort>();
-    replicas.forEach(
-        (node, replica) -> {
-          if (replica.isInitialized()) {
-            heard.put(node, replica.client());
-          }
-        });
+    replicas.forEach((node, replica) -> {
+      if (replica.isInitialized()) {
+        heard.put(node, replica.client());
+      }
+    });
     var named = new TreeMap<String, HostPort>();
     replicas.values().stream()
         .filter(replica -> replica.isInitialized() && !replica.voters().isEmpty())
-        .max(Comparator.comparing(Replica::isPresent).thenComparing(Replica::appliedIndex))
-        .ifPresent(
-            knowing ->
-                knowing
-                    .voters()
-                    .forEach(
-                        voter ->
-                            named.put(
-                                voter.getNode(),
-                                heard.getOrDefault(
-                                    voter.getNode(), HostPort.parse(voter.getClientAddress())))));
+        .max(Comparator.comparing(Replica::isPresent).thenComparingLong(Replica::appliedIndex))
+        .ifPresent(knowing ->
+            knowing
+                .voters()
+                .forEach(voter ->
+                    named.put(
+                        voter.getNode(),
+                        heard.getOrDefault(
+                            voter.getNode(), HostPort.parse(voter.getClientAddress())))));
     // An uninitialized replica has lost its data, and serves no client until the group admits it
     // again.
     named.keySet().removeIf(this::isUninitialized);
@@ -303,12 +300,11 @@ final class RegisteredBrokerGroup {
     return replicas.entrySet().stream()
         .filter(entry -> entry.getValue().isPresent() && entry.getValue().isInitialized())
         .filter(entry -> !onlyLearns(entry.getValue()))
-        .map(
-            entry ->
-                new Callee(
-                    entry.getValue().client(),
-                    entry.getValue().report().getReady(),
-                    entry.getKey().equals(leaderNode)));
+        .map(entry ->
+            new Callee(
+                entry.getValue().client(),
+                entry.getValue().report().getReady(),
+                entry.getKey().equals(leaderNode)));
   }
 
   Collection<HostPort> voters() {
@@ -352,11 +348,10 @@ final class RegisteredBrokerGroup {
 
   private boolean isHeldByOthers(String node) {
     return replicas.entrySet().stream()
-        .anyMatch(
-            entry ->
-                !entry.getKey().equals(node)
-                    && entry.getValue().isPresent()
-                    && entry.getValue().isInitialized());
+        .anyMatch(entry ->
+            !entry.getKey().equals(node)
+                && entry.getValue().isPresent()
+                && entry.getValue().isInitialized());
   }
 
   private void belongTo(String newClusterId) {
@@ -440,23 +435,21 @@ final class RegisteredBrokerGroup {
             .setTerm(term)
             .setLeaderNode(leaderNode)
             .addAllRemovedGroups(removedGroups);
-    replicas.forEach(
-        (node, replica) -> {
-          if (replica.isPresent() && onlyLearns(replica)) {
-            route.addLearners(routeOf(replica, withAppliedIndex));
-          } else if (replica.isPresent() || node.equals(leaderNode)) {
-            route.addReplicas(routeOf(replica, withAppliedIndex));
-          }
-        });
+    replicas.forEach((node, replica) -> {
+      if (replica.isPresent() && onlyLearns(replica)) {
+        route.addLearners(routeOf(replica, withAppliedIndex));
+      } else if (replica.isPresent() || node.equals(leaderNode)) {
+        route.addReplicas(routeOf(replica, withAppliedIndex));
+      }
+    });
     absentVoters()
-        .forEach(
-            node ->
-                route.addAbsentVoters(
-                    Voter.newBuilder()
-                        .setNode(node)
-                        .setClientAddress(voters.get(node).toString())
-                        .setOuterAddress(
-                            outerAddresses.getOrDefault(voters.get(node).toString(), ""))));
+        .forEach(node ->
+            route.addAbsentVoters(
+                Voter.newBuilder()
+                    .setNode(node)
+                    .setClientAddress(voters.get(node).toString())
+                    .setOuterAddress(
+                        outerAddresses.getOrDefault(voters.get(node).toString(), ""))));
     return route.addAllSilentNodes(leftOut).addAllDuplicateNodes(duplicates.among(replicas));
   }
 
@@ -470,10 +463,9 @@ final class RegisteredBrokerGroup {
 
   private Stream<String> absentVoters() {
     return voters.keySet().stream()
-        .filter(
-            node ->
-                !replicas.containsKey(node)
-                    || !(replicas.get(node).isPresent() || node.equals(leaderNode)));
+        .filter(node ->
+            !replicas.containsKey(node)
+                || !(replicas.get(node).isPresent() || node.equals(leaderNode)));
   }
 
   private ReplicaRoute.Builder routeOf(Replica replica, boolean withAppliedIndex) {

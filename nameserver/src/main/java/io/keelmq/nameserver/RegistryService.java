@@ -144,12 +144,11 @@ final class RegistryService {
     private Optional<ReportOutcome> checkSender(ReplicaReport report) {
       return certificate
           .filter(its -> its.role() != Identity.Role.BROKER || !its.name().equals(report.getNode()))
-          .map(
-              its ->
-                  new ReportOutcome.Rejected(
-                      Code.FORBIDDEN,
-                      "replica report: the certificate of %s cannot report node %.64s"
-                          .formatted(its, report.getNode())));
+          .map(its ->
+              new ReportOutcome.Rejected(
+                  Code.FORBIDDEN,
+                  "replica report: the certificate of %s cannot report node %.64s"
+                      .formatted(its, report.getNode())));
     }
 
     void readNext() {

@@ -136,15 +136,14 @@ final class RemotingRoutes {
     boolean warmingUp = directory.isWarmingUp();
     return brokers
         .topic(topic)
-        .handle(
-            (found, failure) -> {
-              if (failure != null) {
-                return warmingUp ? sendAway(request) : noTopic(name);
-              }
-              return found
-                  .map(layout -> route(view, name, Queues.of(layout)))
-                  .orElseGet(() -> noTopic(name));
-            });
+        .handle((found, failure) -> {
+          if (failure != null) {
+            return warmingUp ? sendAway(request) : noTopic(name);
+          }
+          return found
+              .map(layout -> route(view, name, Queues.of(layout)))
+              .orElseGet(() -> noTopic(name));
+        });
   }
 
   /** Names by which clients and tools find brokers, and which have a route without a topic. */
@@ -237,19 +236,17 @@ final class RemotingRoutes {
   private CompletionStage<Answer> topics(Request request) {
     return brokers
         .consumerGroups()
-        .handle(
-            (groups, failure) -> {
-              if (failure != null) {
-                return Answer.of(
-                    ResponseCode.NOT_AVAILABLE,
-                    "the consumer groups cannot be listed: "
-                        + StatusDetails.fromThrowable(failure).getMessage());
-              }
-              return ok(
-                  new RemotingJson()
-                      .put(
-                          "topicList", visible(directory.topics(), groups, request.permit()::may)));
-            });
+        .handle((groups, failure) -> {
+          if (failure != null) {
+            return Answer.of(
+                ResponseCode.NOT_AVAILABLE,
+                "the consumer groups cannot be listed: "
+                    + StatusDetails.fromThrowable(failure).getMessage());
+          }
+          return ok(
+              new RemotingJson()
+                  .put("topicList", visible(directory.topics(), groups, request.permit()::may)));
+        });
   }
 
   /** Sorted. The right on a retry topic is the right on its consumer group. */
@@ -318,11 +315,10 @@ final class RemotingRoutes {
     ResolveNames resolveStable = request.connection().isOuter() ? ResolveNames.NEVER : resolveNames;
     List<String> addresses =
         own.stream()
-            .map(
-                broker ->
-                    broker.hasStableAddress()
-                        ? resolveStable.applyToStable(broker.target(), hostNames, tls)
-                        : resolve.apply(broker.target(), hostNames, caller))
+            .map(broker ->
+                broker.hasStableAddress()
+                    ? resolveStable.applyToStable(broker.target(), hostNames, tls)
+                    : resolve.apply(broker.target(), hostNames, caller))
             .map(Object::toString)
             .toList();
     // Java's retry skips to the other name. Go's takes the next entry, and would not get there.

@@ -229,14 +229,13 @@ final class RouteDirectory {
     var gauges = new ArrayList<GroupGauges>();
     registry
         .groups()
-        .forEach(
-            group ->
-                gauges.add(
-                    new GroupGauges(
-                        group.name(),
-                        group.term(),
-                        !group.leaderNode().isEmpty(),
-                        group.presentReplicas())));
+        .forEach(group ->
+            gauges.add(
+                new GroupGauges(
+                    group.name(),
+                    group.term(),
+                    !group.leaderNode().isEmpty(),
+                    group.presentReplicas())));
     return gauges;
   }
 

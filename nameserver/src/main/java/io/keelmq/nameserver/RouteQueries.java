@@ -77,14 +77,13 @@ final class RouteQueries {
     var query = new Held(request, caller, out, budgets.get());
     if (isMissing(answer) && query.budget().allowsRetry()) {
       mayExist(query)
-          .thenAccept(
-              may -> {
-                if (may) {
-                  hold(query);
-                } else {
-                  Observers.respond(out, answer);
-                }
-              });
+          .thenAccept(may -> {
+            if (may) {
+              hold(query);
+            } else {
+              Observers.respond(out, answer);
+            }
+          });
     } else if (isForLater(answer)) {
       hold(query);
     } else {
@@ -101,29 +100,25 @@ final class RouteQueries {
     return namespaces.scopes(topic, query.caller()).stream()
         .map(scope -> scope.topic(topic.getName()))
         .filter(ResourceNames::isTopic)
-        .map(
-            name ->
-                brokers
-                    .topic(name)
-                    .handle((found, failure) -> failure != null || found.isPresent()))
+        .map(name ->
+            brokers.topic(name).handle((found, failure) -> failure != null || found.isPresent()))
         .reduce(
             CompletableFuture.completedFuture(false),
             (one, other) -> one.thenCombine(other, Boolean::logicalOr));
   }
 
   private void hold(Held query) {
-    routesThread.execute(
-        () -> {
-          if (held.size() == MAX_HELD) {
-            Observers.respond(
-                query.out(),
-                status(Code.TOO_MANY_REQUESTS, MAX_HELD + " queries wait for routes here"));
-            return;
-          }
-          held.add(query);
-          // The routes may have arrived in the meantime.
-          answerHeld();
-        });
+    routesThread.execute(() -> {
+      if (held.size() == MAX_HELD) {
+        Observers.respond(
+            query.out(),
+            status(Code.TOO_MANY_REQUESTS, MAX_HELD + " queries wait for routes here"));
+        return;
+      }
+      held.add(query);
+      // The routes may have arrived in the meantime.
+      answerHeld();
+    });
   }
 
   /**
@@ -210,11 +205,10 @@ final class RouteQueries {
         .map(place -> place.seenBy(caller))
         .filter(RouteShaper.Place::isReachable)
         .map(place -> resolveNames.apply(place, hostNames, caller, request.getEndpoints()))
-        .map(
-            place ->
-                RouteShaper.assignment(
-                        topic, place, place.layout().type() == TopicType.FIFO, caller.sdk())
-                    .setStatus(Status.newBuilder().setCode(Code.OK).setMessage("OK")))
+        .map(place ->
+            RouteShaper.assignment(
+                    topic, place, place.layout().type() == TopicType.FIFO, caller.sdk())
+                .setStatus(Status.newBuilder().setCode(Code.OK).setMessage("OK")))
         .orElseGet(() -> QueryAssignmentResponse.newBuilder().setStatus(otherwise))
         .build();
   }

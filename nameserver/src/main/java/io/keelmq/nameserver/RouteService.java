@@ -109,12 +109,11 @@ final class RouteService {
   /** Schedules a push after a change of the routes. Does not block; any thread may call it. */
   void changed() {
     if (feedingAll.compareAndSet(false, true)) {
-      routesThread.execute(
-          () -> {
-            // Reset before the routes are read: any later change schedules another push.
-            feedingAll.set(false);
-            watchers.stream().filter(watcher -> watcher.greeted).forEach(Watcher::feed);
-          });
+      routesThread.execute(() -> {
+        // Reset before the routes are read: any later change schedules another push.
+        feedingAll.set(false);
+        watchers.stream().filter(watcher -> watcher.greeted).forEach(Watcher::feed);
+      });
     }
   }
 
@@ -214,11 +213,10 @@ final class RouteService {
 
     void feedSoon() {
       if (feeding.compareAndSet(false, true)) {
-        routesThread.execute(
-            () -> {
-              feeding.set(false);
-              feed();
-            });
+        routesThread.execute(() -> {
+          feeding.set(false);
+          feed();
+        });
       }
     }
 

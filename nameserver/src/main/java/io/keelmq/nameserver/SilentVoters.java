@@ -54,11 +54,10 @@ final class SilentVoters {
       Collection<String> voters, Collection<String> silent, long late, long nowMillis) {
     silences
         .entrySet()
-        .removeIf(
-            entry ->
-                !voters.contains(entry.getKey())
-                    || (!silent.contains(entry.getKey())
-                        && entry.getValue().outUntilMillis() <= nowMillis));
+        .removeIf(entry ->
+            !voters.contains(entry.getKey())
+                || (!silent.contains(entry.getKey())
+                    && entry.getValue().outUntilMillis() <= nowMillis));
     if (2 * silent.size() >= voters.size()) {
       // The fault is more likely in the network of this name server.
       silences.clear();

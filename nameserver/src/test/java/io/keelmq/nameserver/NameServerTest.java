@@ -233,7 +233,7 @@ class NameServerTest {
 
     Progress.untilTrue(
         () ->
-            slow.get(slow.size() - 1).getGroupsList().stream()
+            slow.getLast().getGroupsList().stream()
                 .anyMatch(group -> group.getTopicsCount() == 5_000 + changes),
         slow::size);
     assertTrue(slow.size() < changes / 4, () -> "got " + slow.size() + " of " + changes);
@@ -529,7 +529,7 @@ class NameServerTest {
     public void onCompleted() {}
 
     T last() {
-      return values.get(values.size() - 1);
+      return values.getLast();
     }
 
     void awaitLast(Predicate<T> condition) {

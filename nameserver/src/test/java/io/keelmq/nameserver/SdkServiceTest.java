@@ -593,13 +593,12 @@ class SdkServiceTest {
   /** Number, group and first address of each queue. */
   private static List<String> queues(QueryRouteResponse response) {
     return response.getMessageQueuesList().stream()
-        .map(
-            queue ->
-                "%d %s %s"
-                    .formatted(
-                        queue.getId(),
-                        queue.getBroker().getName(),
-                        text(queue.getBroker().getEndpoints().getAddresses(0))))
+        .map(queue ->
+            "%d %s %s"
+                .formatted(
+                    queue.getId(),
+                    queue.getBroker().getName(),
+                    text(queue.getBroker().getEndpoints().getAddresses(0))))
         .toList();
   }
 

@@ -66,13 +66,12 @@ class UsersTest {
     var open = new TreeSet<String>();
     var answers = EveryRpc.answers(channel);
     assertTrue(answers.containsKey("keelmq.v1.NameServer/Report"), answers::toString);
-    answers.forEach(
-        (rpc, answer) -> {
-          if (!answer.contains("asks for credentials")
-              && !answer.contains("only brokers and name servers")) {
-            open.add(rpc);
-          }
-        });
+    answers.forEach((rpc, answer) -> {
+      if (!answer.contains("asks for credentials")
+          && !answer.contains("only brokers and name servers")) {
+        open.add(rpc);
+      }
+    });
 
     open.removeIf(rpc -> rpc.startsWith("grpc.health.v1.Health/"));
     assertEquals(Set.of("grpc.reflection.v1.ServerReflection/ServerReflectionInfo"), open);

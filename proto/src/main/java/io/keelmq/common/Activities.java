@@ -64,7 +64,7 @@ public final class Activities {
         parts.stream()
             .map(samples)
             .filter(part -> !part.isEmpty())
-            .mapToLong(part -> part.get(part.size() - 1).getTimeMillis())
+            .mapToLong(part -> part.getLast().getTimeMillis())
             .min()
             .orElse(0);
     return merge(parts, samples, ActivitySample::getTimeMillis, Activities::plus).stream()

@@ -98,11 +98,10 @@ public record ChecksumReport(
 
   private Stream<Difference> differencesFrom(ChecksumReport other) {
     return Stream.of(Kind.values())
-        .flatMap(
-            kind ->
-                of(kind).entrySet().stream()
-                    .filter(own -> differs(own.getValue(), other.of(kind).get(own.getKey())))
-                    .map(own -> new Difference(own.getKey(), kind)));
+        .flatMap(kind ->
+            of(kind).entrySet().stream()
+                .filter(own -> differs(own.getValue(), other.of(kind).get(own.getKey())))
+                .map(own -> new Difference(own.getKey(), kind)));
   }
 
   private static boolean differs(String own, String theirs) {

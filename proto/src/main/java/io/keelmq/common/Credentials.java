@@ -137,19 +137,18 @@ public record Credentials(String accessKey, String secret) {
    */
   public ClientInterceptor signer(InstantSource clock) {
     byte[] key = secret.getBytes(StandardCharsets.UTF_8);
-    return CallHeaders.changing(
-        (method, headers) -> {
-          String text = TIME.format(clock.instant()) + " " + method;
-          headers.put(CallSignature.DATE_TIME, text);
-          headers.put(
-              CallSignature.AUTHORIZATION,
-              "%s Credential=%s, SignedHeaders=%s, Signature=%s"
-                  .formatted(
-                      CallSignature.SCHEME,
-                      accessKey,
-                      CallSignature.SIGNED_HEADER,
-                      HexFormat.of().formatHex(CallSignature.of(key, text))));
-        });
+    return CallHeaders.changing((method, headers) -> {
+      String text = TIME.format(clock.instant()) + " " + method;
+      headers.put(CallSignature.DATE_TIME, text);
+      headers.put(
+          CallSignature.AUTHORIZATION,
+          "%s Credential=%s, SignedHeaders=%s, Signature=%s"
+              .formatted(
+                  CallSignature.SCHEME,
+                  accessKey,
+                  CallSignature.SIGNED_HEADER,
+                  HexFormat.of().formatHex(CallSignature.of(key, text))));
+    });
   }
 
   @Override

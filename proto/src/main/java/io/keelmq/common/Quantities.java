@@ -77,10 +77,9 @@ public final class Quantities {
    */
   public static Duration durationOrSeconds(String text) {
     return findDuration(text, 1_000)
-        .orElseThrow(
-            () ->
-                new Refused(
-                    text, "a duration such as 500ms, 1.5s, 5m, 1h or 7d, or a number of seconds"));
+        .orElseThrow(() ->
+            new Refused(
+                text, "a duration such as 500ms, 1.5s, 5m, 1h or 7d, or a number of seconds"));
   }
 
   /**

@@ -112,9 +112,8 @@ public record BrokerGroupLeadership(
   private static Stream<ReplicaStatus> sound(List<ReplicaStatus> voters, ReplicaStatus leader) {
     return voters.stream()
         .filter(status -> leader.getCommittedIndex() - status.getAppliedIndex() <= MAX_LAG)
-        .filter(
-            status ->
-                status.getReady() && !status.getSnapshotInstalling() && !status.getNotStanding());
+        .filter(status ->
+            status.getReady() && !status.getSnapshotInstalling() && !status.getNotStanding());
   }
 
   private static boolean isMuchSlower(ReplicaStatus one, ReplicaStatus other) {

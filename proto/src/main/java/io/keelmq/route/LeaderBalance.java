@@ -128,13 +128,12 @@ public final class LeaderBalance {
     Map<String, Integer> now = new TreeMap<>(led);
     now.replaceAll((node, count) -> 0);
     var open = new ArrayList<Transfer>();
-    leaders.forEach(
-        (group, to) -> {
-          now.merge(group.leader(), 1, Integer::sum);
-          if (!to.equals(group.leader())) {
-            open.add(new Transfer(group.name(), group.leader(), to));
-          }
-        });
+    leaders.forEach((group, to) -> {
+      now.merge(group.leader(), 1, Integer::sum);
+      if (!to.equals(group.leader())) {
+        open.add(new Transfer(group.name(), group.leader(), to));
+      }
+    });
     var plan = new ArrayList<Transfer>();
     while (!open.isEmpty()) {
       Transfer next =

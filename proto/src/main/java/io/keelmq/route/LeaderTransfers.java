@@ -47,7 +47,7 @@ public record LeaderTransfers(Groups groups) {
   /**
    * Transfers leadership until the leaders are spread evenly, or a group has a new problem.
    *
-   * @param now what {@link Groups#look} has returned
+   * @param now the groups as they are before the first transfer
    * @param done called after each transfer
    * @return the groups at the end
    */

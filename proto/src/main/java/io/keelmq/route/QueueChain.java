@@ -67,6 +67,6 @@ public record QueueChain(int id, List<Link> links) {
   }
 
   public Link last() {
-    return links.get(links.size() - 1);
+    return links.getLast();
   }
 }

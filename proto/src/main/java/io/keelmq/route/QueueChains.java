@@ -33,7 +33,7 @@ public final class QueueChains {
         ids[queue] = ids[before];
         offsets[queue] = start;
         List<Link> chain = links.get(ids[queue]);
-        Link sealed = chain.remove(chain.size() - 1);
+        Link sealed = chain.removeLast();
         chain.add(new Link(sealed.queue(), sealed.start(), start));
         chain.add(new Link(queue, start, Long.MAX_VALUE));
       } else if (start == UNDECIDED) {

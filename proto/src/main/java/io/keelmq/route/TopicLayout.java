@@ -204,21 +204,20 @@ public final class TopicLayout {
   private static Optional<TopicLayout> joined(SortedMap<String, TopicRoute> routes) {
     var homes = new ArrayList<String>();
     var heads = new TreeSet<Integer>();
-    routes.forEach(
-        (group, route) -> {
-          TopicLayout part =
-              route.hasSpread()
-                  ? ofSpread(route.getTopic(), route.getType(), route.getSpread())
-                  : whole(route.getTopic(), route.getType(), route.getQueues(), group);
-          for (int queue = 0; queue < part.queues(); queue++) {
-            if (queue == homes.size()) {
-              homes.add(part.homes.get(queue));
-            } else if (homes.get(queue).equals(UNKNOWN)) {
-              homes.set(queue, part.homes.get(queue));
-            }
-          }
-          part.open.stream().forEach(heads::add);
-        });
+    routes.forEach((group, route) -> {
+      TopicLayout part =
+          route.hasSpread()
+              ? ofSpread(route.getTopic(), route.getType(), route.getSpread())
+              : whole(route.getTopic(), route.getType(), route.getQueues(), group);
+      for (int queue = 0; queue < part.queues(); queue++) {
+        if (queue == homes.size()) {
+          homes.add(part.homes.get(queue));
+        } else if (homes.get(queue).equals(UNKNOWN)) {
+          homes.set(queue, part.homes.get(queue));
+        }
+      }
+      part.open.stream().forEach(heads::add);
+    });
     if (homes.isEmpty()) {
       return Optional.empty();
     }
@@ -230,9 +229,8 @@ public final class TopicLayout {
   /** A queue that has not opened has no group yet: a cancelled move gives it to another one. */
   private static List<String> homes(Spread spread) {
     return IntStream.range(0, spread.getHomesCount())
-        .mapToObj(
-            queue ->
-                spread.hasOpening() && queue == spread.getOpening() ? -1 : spread.getHomes(queue))
+        .mapToObj(queue ->
+            spread.hasOpening() && queue == spread.getOpening() ? -1 : spread.getHomes(queue))
         .map(home -> home >= 0 && home < spread.getGroupsCount() ? spread.getGroups(home) : UNKNOWN)
         .toList();
   }

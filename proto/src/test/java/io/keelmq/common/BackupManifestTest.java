@@ -64,7 +64,8 @@ class BackupManifestTest {
             index 70412
             term 3
             taken 1790000000000
-            file about 11\s"""),
+            """
+                + "file about 11 "),
         text);
     assertTrue(text.contains("file " + SEGMENT + " 300000 "), text);
     assertTrue(text.contains(" sealed 51022 89abcdef\ncrc32c "), text);

@@ -69,15 +69,14 @@ class CredentialsTest {
   }
 
   private static Optional<Credentials> of(String... variables) {
-    return Credentials.of(
-        name -> {
-          for (int i = 0; i < variables.length; i += 2) {
-            if (variables[i].equals(name)) {
-              return variables[i + 1];
-            }
-          }
-          return null;
-        });
+    return Credentials.of(name -> {
+      for (int i = 0; i < variables.length; i += 2) {
+        if (variables[i].equals(name)) {
+          return variables[i + 1];
+        }
+      }
+      return null;
+    });
   }
 
   private static void assertRefused(String why, String... variables) {

@@ -43,7 +43,7 @@ class UnreadResponsesTest {
   @AfterEach
   void stop() {
     server.shutdownNow();
-    var unused = transport.shutdownGracefully();
+    var _ = transport.shutdownGracefully();
   }
 
   @Test

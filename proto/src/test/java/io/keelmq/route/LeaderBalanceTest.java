@@ -126,15 +126,14 @@ class LeaderBalanceTest {
 
   private static List<Group> after(List<Group> groups, Transfer transfer) {
     return groups.stream()
-        .map(
-            group -> {
-              if (!group.name().equals(transfer.group())) {
-                return group;
-              }
-              assertEquals(group.leader(), transfer.from());
-              assertTrue(group.candidates().contains(transfer.to()));
-              return new Group(group.name(), transfer.to(), group.candidates());
-            })
+        .map(group -> {
+          if (!group.name().equals(transfer.group())) {
+            return group;
+          }
+          assertEquals(group.leader(), transfer.from());
+          assertTrue(group.candidates().contains(transfer.to()));
+          return new Group(group.name(), transfer.to(), group.candidates());
+        })
         .toList();
   }
 

@@ -262,11 +262,10 @@ class TopicLayoutTest {
     for (OptionalInt queue :
         List.of(
             layout.queueFor("k" + random.nextInt()), layout.queueForPriority(random.nextInt()))) {
-      queue.ifPresent(
-          chosen -> {
-            assertTrue(layout.groupOf(chosen).isPresent(), layout::toString);
-            assertTrue(layout.takes(chosen), layout::toString);
-          });
+      queue.ifPresent(chosen -> {
+        assertTrue(layout.groupOf(chosen).isPresent(), layout::toString);
+        assertTrue(layout.takes(chosen), layout::toString);
+      });
     }
   }
 

@@ -38,9 +38,7 @@ record LogRecovery(SegmentFiles files, long appliedFloor, LogStats stats) {
     }
 
     long last() {
-      return segments.isEmpty()
-          ? bounds.logicalFirst() - 1
-          : segments.get(segments.size() - 1).lastIndex();
+      return segments.isEmpty() ? bounds.logicalFirst() - 1 : segments.getLast().lastIndex();
     }
   }
 
@@ -125,7 +123,7 @@ record LogRecovery(SegmentFiles files, long appliedFloor, LogStats stats) {
     if (before.isEmpty()) {
       return;
     }
-    var previous = before.get(before.size() - 1);
+    var previous = before.getLast();
     if (previous.lastIndex() + 1 != base) {
       throw new CorruptLogException(
           previous.path(),

@@ -111,7 +111,7 @@ final class LogWriter {
     List<Segment> segments = new ArrayList<>(view.segments());
     while (!segments.isEmpty() && tail(segments).baseIndex() > lastKept) {
       closeActive();
-      files.deleteSegment(segments.remove(segments.size() - 1).baseIndex());
+      files.deleteSegment(segments.removeLast().baseIndex());
       Failpoint.TRUNCATE_SEGMENT_GONE.hit();
     }
     if (!segments.isEmpty() && tail(segments).lastIndex() > lastKept) {
@@ -275,6 +275,6 @@ final class LogWriter {
   }
 
   private static Segment tail(List<Segment> segments) {
-    return segments.get(segments.size() - 1);
+    return segments.getLast();
   }
 }

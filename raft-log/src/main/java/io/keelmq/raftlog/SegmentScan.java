@@ -61,10 +61,9 @@ record SegmentScan(
 
   /** Returns this scan if it has no flaw; otherwise throws {@link CorruptLogException}. */
   SegmentScan orRefuse() {
-    flaw.ifPresent(
-        found -> {
-          throw corruption(found);
-        });
+    flaw.ifPresent(found -> {
+      throw corruption(found);
+    });
     return this;
   }
 

@@ -188,14 +188,12 @@ public final class SegmentedLog implements Closeable {
     if (batch.isEmpty()) {
       return;
     }
-    lock.locked(
-        () -> {
-          requireAdopted();
-          requireFollowing(batch);
-          lock.change(
-              "append to " + batch.get(batch.size() - 1).index(),
-              () -> writer.append(batch, startsSegment));
-        });
+    lock.locked(() -> {
+      requireAdopted();
+      requireFollowing(batch);
+      lock.change(
+          "append to " + batch.getLast().index(), () -> writer.append(batch, startsSegment));
+    });
   }
 
   /**
@@ -207,17 +205,16 @@ public final class SegmentedLog implements Closeable {
    * @throws PoisonedLogException if this or an earlier change failed
    */
   public void truncateSuffix(long lastKept) {
-    lock.locked(
-        () -> {
-          requireAdopted();
-          if (lastKept < logicalFirst() - 1) {
-            throw new IllegalArgumentException(
-                "truncate after %d, but the log begins at %d".formatted(lastKept, logicalFirst()));
-          }
-          if (lastKept < last()) {
-            lock.change("truncate after " + lastKept, () -> writer.cutAfter(lastKept));
-          }
-        });
+    lock.locked(() -> {
+      requireAdopted();
+      if (lastKept < logicalFirst() - 1) {
+        throw new IllegalArgumentException(
+            "truncate after %d, but the log begins at %d".formatted(lastKept, logicalFirst()));
+      }
+      if (lastKept < last()) {
+        lock.change("truncate after " + lastKept, () -> writer.cutAfter(lastKept));
+      }
+    });
   }
 
   /**
@@ -228,16 +225,15 @@ public final class SegmentedLog implements Closeable {
    * @throws PoisonedLogException if this or an earlier change failed
    */
   public void truncatePrefix(long newFirst) {
-    lock.locked(
-        () -> {
-          requireAdopted();
-          replaced = Optional.empty();
-          if (newFirst > last() + 1) {
-            lock.change("wipe before " + newFirst, () -> writer.wipe(newFirst));
-          } else if (newFirst > logicalFirst()) {
-            lock.change("truncate before " + newFirst, () -> writer.moveLogicalFirst(newFirst));
-          }
-        });
+    lock.locked(() -> {
+      requireAdopted();
+      replaced = Optional.empty();
+      if (newFirst > last() + 1) {
+        lock.change("wipe before " + newFirst, () -> writer.wipe(newFirst));
+      } else if (newFirst > logicalFirst()) {
+        lock.change("truncate before " + newFirst, () -> writer.moveLogicalFirst(newFirst));
+      }
+    });
   }
 
   /**
@@ -251,12 +247,11 @@ public final class SegmentedLog implements Closeable {
     if (next < 1) {
       throw new IllegalArgumentException("reset to " + next);
     }
-    lock.locked(
-        () -> {
-          requireAdopted();
-          replaced = Optional.empty();
-          lock.change("reset to " + next, () -> writer.reset(next));
-        });
+    lock.locked(() -> {
+      requireAdopted();
+      replaced = Optional.empty();
+      lock.change("reset to " + next, () -> writer.reset(next));
+    });
   }
 
   /**
@@ -270,11 +265,10 @@ public final class SegmentedLog implements Closeable {
   public List<LinkedSegment> linkUpTo(long last, Path folder) throws IOException {
     List<LinkedSegment> linked = new ArrayList<>();
     // The lock keeps segments from being deleted or truncated meanwhile.
-    lock.<IOException>locked(
-        () -> {
-          requireAdopted();
-          linked.addAll(SnapshotSegments.link(writer.view(), files, disk, folder, last));
-        });
+    lock.<IOException>locked(() -> {
+      requireAdopted();
+      linked.addAll(SnapshotSegments.link(writer.view(), files, disk, folder, last));
+    });
     return linked;
   }
 
@@ -290,18 +284,15 @@ public final class SegmentedLog implements Closeable {
    * @throws PoisonedLogException if the adoption failed part-way, or an earlier change failed
    */
   public void adopt(Path folder, long last) throws IOException {
-    lock.<IOException>locked(
-        () -> {
-          var snapshot =
-              SnapshotSegments.check(new SegmentFiles(folder, disk, () -> 0), disk, last);
-          files.requireLinkable(snapshot.oneFile());
-          Optional<LogReader.EntryHead> before = reader.head(last);
-          lock.change(
-              "adopt to " + last,
-              () -> writer.adopt(snapshot, new LogRecovery(files, 0, stats), last));
-          long term = reader.term(last).orElseThrow();
-          replaced = before.filter(head -> head.term() != term);
-        });
+    lock.<IOException>locked(() -> {
+      var snapshot = SnapshotSegments.check(new SegmentFiles(folder, disk, () -> 0), disk, last);
+      files.requireLinkable(snapshot.oneFile());
+      Optional<LogReader.EntryHead> before = reader.head(last);
+      lock.change(
+          "adopt to " + last, () -> writer.adopt(snapshot, new LogRecovery(files, 0, stats), last));
+      long term = reader.term(last).orElseThrow();
+      replaced = before.filter(head -> head.term() != term);
+    });
   }
 
   /** See {@link SegmentedLogStorage#getEntry}; empty after a reset or a prefix truncation. */
@@ -323,11 +314,10 @@ public final class SegmentedLog implements Closeable {
    * @throws PoisonedLogException if this or an earlier change failed
    */
   public long retain(long beforeIndex) {
-    lock.locked(
-        () -> {
-          long limit = Math.min(beforeIndex, logicalFirst() - 1);
-          lock.change("retention before " + limit, () -> writer.dropBelow(limit));
-        });
+    lock.locked(() -> {
+      long limit = Math.min(beforeIndex, logicalFirst() - 1);
+      lock.change("retention before " + limit, () -> writer.dropBelow(limit));
+    });
     return physicalFirst();
   }
 

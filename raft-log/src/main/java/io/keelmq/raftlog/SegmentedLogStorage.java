@@ -74,13 +74,12 @@ public final class SegmentedLogStorage implements LogStorage {
   public boolean init(LogStorageOptions options) {
     try {
       log.configurations()
-          .forEach(
-              index -> {
-                LogRecord record = reader.read(index).orElseThrow();
-                specialAtEnd = index == log.last() ? record : null;
-                LogEntry entry = decodeSpecial(record);
-                options.getConfigurationManager().add(configuration(entry));
-              });
+          .forEach(index -> {
+            LogRecord record = reader.read(index).orElseThrow();
+            specialAtEnd = index == log.last() ? record : null;
+            LogEntry entry = decodeSpecial(record);
+            options.getConfigurationManager().add(configuration(entry));
+          });
       return true;
     } catch (RuntimeException e) {
       LOG.error("cannot read the configurations in the log", e);
@@ -174,7 +173,7 @@ public final class SegmentedLogStorage implements LogStorage {
     arrived(records);
     log.append(records, startsSegment);
     if (!records.isEmpty()) {
-      LogRecord last = records.get(records.size() - 1);
+      LogRecord last = records.getLast();
       specialAtEnd = last.type() == LogRecord.Type.DATA ? null : last;
     }
   }

@@ -85,17 +85,16 @@ class AdoptCrashTest {
 
   private void explore(CrashFs fs, long snapshotLast, Change change, IsNew isNew) throws Exception {
     var log = open(fs);
-    fs.observedBy(
-        call -> {
-          for (int i = 0; i < IMAGES_PER_CALL; i++) {
-            CrashFs image = i == 0 ? fs.kill() : fs.crash(random);
-            if (random.nextInt(8) == 0) {
-              // Also crashes during the recovery.
-              image.observedBy(inner -> check(image.crash(random), snapshotLast, isNew, inner));
-            }
-            check(image, snapshotLast, isNew, call);
-          }
-        });
+    fs.observedBy(call -> {
+      for (int i = 0; i < IMAGES_PER_CALL; i++) {
+        CrashFs image = i == 0 ? fs.kill() : fs.crash(random);
+        if (random.nextInt(8) == 0) {
+          // Also crashes during the recovery.
+          image.observedBy(inner -> check(image.crash(random), snapshotLast, isNew, inner));
+        }
+        check(image, snapshotLast, isNew, call);
+      }
+    });
     change.on(log);
     fs.unobserved();
     assertTrue(isNew.test(log));

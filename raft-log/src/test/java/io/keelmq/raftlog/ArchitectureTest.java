@@ -20,11 +20,10 @@ class ArchitectureTest {
   void importsOnlyTheJdkLoggingAndFailpoints() throws IOException {
     var found =
         Sources.main()
-            .filesWith(
-                line ->
-                    line.startsWith("import ")
-                        && !line.matches(
-                            "import (static )?(java\\.|org\\.slf4j\\.|com\\.alipay\\.|io\\.keelmq\\.(failpoint|raftlog)\\.).*"));
+            .filesWith(line ->
+                line.startsWith("import ")
+                    && !line.matches(
+                        "import (static )?(java\\.|org\\.slf4j\\.|com\\.alipay\\.|io\\.keelmq\\.(failpoint|raftlog)\\.).*"));
 
     assertEquals(List.of(), found);
   }
@@ -33,11 +32,9 @@ class ArchitectureTest {
   void hasOnlyTheExpectedPackages() throws IOException {
     var elsewhere =
         Sources.main()
-            .filesWith(
-                line ->
-                    line.startsWith("package ")
-                        && !line.matches(
-                            "package io\\.keelmq\\.(raftlog|raftlog\\.disk|failpoint);"));
+            .filesWith(line ->
+                line.startsWith("package ")
+                    && !line.matches("package io\\.keelmq\\.(raftlog|raftlog\\.disk|failpoint);"));
 
     assertEquals(List.of(), elsewhere);
   }

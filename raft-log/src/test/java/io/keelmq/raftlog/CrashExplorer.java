@@ -42,16 +42,15 @@ final class CrashExplorer {
     watched("first open", List.of(model.now()), () -> log = open(fs, 0));
     for (int operation = 0; operation < operations; operation++) {
       int choice = random.nextInt(20);
-      if (choice == 0) {
-        restartAfterClose();
-      } else if (choice == 1) {
-        restartAfter(fs.unobserved().kill());
-      } else if (choice == 2) {
-        restartAfter(fs.unobserved().crash(random));
-      } else {
-        LogWorkload.Step step = workload.next();
-        watched(step.name(), weakened(step.during()), () -> step.action().on(log));
-        LogChecker.requireOneOf(List.of(model.now()), log);
+      switch (choice) {
+        case 0 -> restartAfterClose();
+        case 1 -> restartAfter(fs.unobserved().kill());
+        case 2 -> restartAfter(fs.unobserved().crash(random));
+        default -> {
+          LogWorkload.Step step = workload.next();
+          watched(step.name(), weakened(step.during()), () -> step.action().on(log));
+          LogChecker.requireOneOf(List.of(model.now()), log);
+        }
       }
     }
     log.close();
@@ -63,13 +62,12 @@ final class CrashExplorer {
   }
 
   private void watched(String name, List<LogModel.State> allowed, Body body) throws Exception {
-    fs.observedBy(
-        call -> {
-          calls++;
-          for (int i = 0; i < IMAGES_PER_CALL; i++) {
-            crash(name + ", " + call, allowed);
-          }
-        });
+    fs.observedBy(call -> {
+      calls++;
+      for (int i = 0; i < IMAGES_PER_CALL; i++) {
+        crash(name + ", " + call, allowed);
+      }
+    });
     body.run();
     fs.unobserved();
     // Between two operations the log has exactly one valid state.
@@ -85,13 +83,12 @@ final class CrashExplorer {
       return states;
     }
     return states.stream()
-        .map(
-            s ->
-                new LogModel.State(
-                    s.logicalFirst(),
-                    Math.max(s.logicalFirst() - 1, Math.min(s.leastLast(), log.durableLast())),
-                    s.mostLast(),
-                    s.entries()))
+        .map(s ->
+            new LogModel.State(
+                s.logicalFirst(),
+                Math.max(s.logicalFirst() - 1, Math.min(s.leastLast(), log.durableLast())),
+                s.mostLast(),
+                s.entries()))
         .toList();
   }
 

@@ -126,13 +126,12 @@ final class CrashFs implements Disk {
       renaming.applyTo(survivors);
     }
     var image = new CrashFs();
-    survivors.forEach(
-        (path, file) -> {
-          byte[] bytes = file.afterPowerLoss(ofBytes, random);
-          var copy = new CrashFile(image, bytes);
-          image.names.put(path, copy);
-          image.durableNames.put(path, copy);
-        });
+    survivors.forEach((path, file) -> {
+      byte[] bytes = file.afterPowerLoss(ofBytes, random);
+      var copy = new CrashFile(image, bytes);
+      image.names.put(path, copy);
+      image.durableNames.put(path, copy);
+    });
     image.fileForceWorks = fileForceWorks;
     image.folderForceWorks = folderForceWorks;
     return image;

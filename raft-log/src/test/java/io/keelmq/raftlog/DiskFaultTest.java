@@ -79,10 +79,9 @@ class DiskFaultTest {
     fs.failAfter(1, "Input/output error");
     assertThrows(PoisonedLogException.class, () -> log.append(records(2, 2, 1)));
     fs.heal();
-    fs.observedBy(
-        call -> {
-          throw new AssertionError(call);
-        });
+    fs.observedBy(call -> {
+      throw new AssertionError(call);
+    });
 
     assertThrows(PoisonedLogException.class, () -> log.append(records(2, 2, 1)));
     assertThrows(PoisonedLogException.class, () -> log.awaitDurable(2, Duration.ZERO));

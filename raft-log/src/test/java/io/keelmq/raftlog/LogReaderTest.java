@@ -97,11 +97,10 @@ class LogReaderTest {
         long index = Math.max(1, reader.lastIndex() + 2 - random.nextInt(14));
         reader
             .read(index)
-            .ifPresent(
-                found -> {
-                  assertTrue(same(found, record(index, found.term())), "entry " + index);
-                  read.incrementAndGet();
-                });
+            .ifPresent(found -> {
+              assertTrue(same(found, record(index, found.term())), "entry " + index);
+              read.incrementAndGet();
+            });
       }
       Thread.interrupted();
       return null;

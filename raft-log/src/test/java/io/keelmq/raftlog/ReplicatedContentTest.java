@@ -128,7 +128,7 @@ class ReplicatedContentTest {
 
   private static void moveLeadership(List<Node> nodes) {
     Node old = leader(nodes);
-    Node next = old == nodes.get(0) ? nodes.get(1) : nodes.get(0);
+    Node next = old.equals(nodes.get(0)) ? nodes.get(1) : nodes.get(0);
     Progress.untilTrue(
         () -> {
           if (old.isLeader()) {
@@ -166,10 +166,8 @@ class ReplicatedContentTest {
   private static List<List<Long>> contents(SegmentedLog log, long end) {
     return log.sealedSegments().stream()
         .filter(s -> s.lastIndex() < end)
-        .map(
-            s ->
-                Stream.of(s.baseIndex(), s.lastIndex(), s.bytes(), (long) s.contentChecksum())
-                    .toList())
+        .map(s ->
+            Stream.of(s.baseIndex(), s.lastIndex(), s.bytes(), (long) s.contentChecksum()).toList())
         .toList();
   }
 

@@ -267,11 +267,10 @@ class SegmentedLogStorageTest {
 
     assertNull(storage.getEntry(1).getData());
     assertNull(storage.getEntry(2).getData());
-    onAnotherThread(
-        () -> {
-          assertThrows(CorruptLogException.class, storage.getEntry(1)::getData);
-          assertEquals(dataEntry(2, 1).getData(), storage.getEntry(2).getData());
-        });
+    onAnotherThread(() -> {
+      assertThrows(CorruptLogException.class, storage.getEntry(1)::getData);
+      assertEquals(dataEntry(2, 1).getData(), storage.getEntry(2).getData());
+    });
     assertEquals(1, failures.size());
   }
 

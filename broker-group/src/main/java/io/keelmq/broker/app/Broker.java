@@ -170,9 +170,8 @@ final class Broker {
       ops.useTls(certificates.https());
     }
     // A repair opens the port before the users are read.
-    ops.guard(
-        (path, authorization, from) ->
-            AccessRules.isOpen(path) || !options.security().protectsMetrics());
+    ops.guard((path, authorization, from) ->
+        AccessRules.isOpen(path) || !options.security().protectsMetrics());
     groups.first().open(Duration.ZERO);
     // Only after the folder is known to belong to this replica.
     Serving serving = createServing(openSecurity());
@@ -483,10 +482,9 @@ final class Broker {
     if (routes.table().clientAddresses().stream().allMatch(address::equals)) {
       return;
     }
-    drain.await(
-        () ->
-            groups.all().stream().anyMatch(HostedReplica::isHeard)
-                && new OfferedBrokers(routes.table().groups()).canReplace(address));
+    drain.await(() ->
+        groups.all().stream().anyMatch(HostedReplica::isHeard)
+            && new OfferedBrokers(routes.table().groups()).canReplace(address));
   }
 
   private List<ServerDescription.Gap> ownGaps() {

@@ -106,15 +106,14 @@ final class DiskRepair {
     synchronized (this) {
       repairing = true;
     }
-    begin(
-        () -> {
-          try {
-            start(Duration.ZERO);
-          } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            shutdown.exit(EXIT_FATAL, "interrupted");
-          }
-        });
+    begin(() -> {
+      try {
+        start(Duration.ZERO);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        shutdown.exit(EXIT_FATAL, "interrupted");
+      }
+    });
   }
 
   /**

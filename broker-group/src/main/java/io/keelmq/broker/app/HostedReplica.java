@@ -432,11 +432,10 @@ final class HostedReplica {
   /** Exchanges disk problems and feature levels. Called in each round; does not block. */
   void pollPeers() {
     try {
-      parts.ifPresent(
-          running -> {
-            running.diskReports().report();
-            running.levels().poll();
-          });
+      parts.ifPresent(running -> {
+        running.diskReports().report();
+        running.levels().poll();
+      });
     } catch (RuntimeException e) {
       // A timer does not repeat a task that throws. The replica may be closing.
       LOG.debug("group={} did not poll its peers", name, e);
@@ -562,10 +561,9 @@ final class HostedReplica {
   boolean isInMinority() {
     return replica
         .filter(open -> open.leadership().leaderNode().isEmpty())
-        .filter(
-            open ->
-                2 * open.unreachable().stream().map(Unreachable::node).distinct().count()
-                    > VoterAddresses.of(open, open).size())
+        .filter(open ->
+            2 * open.unreachable().stream().map(Unreachable::node).distinct().count()
+                > VoterAddresses.of(open, open).size())
         .isPresent();
   }
 
@@ -597,11 +595,10 @@ final class HostedReplica {
             AdminGrpc.getGetReplicaStatusMethod(),
             GetReplicaStatusRequest.getDefaultInstance(),
             READ_CLOCK_MILLIS)
-        .thenApply(
-            status ->
-                status.hasClockMillis() && status.getNode().equals(member.node())
-                    ? OptionalLong.of(status.getClockMillis())
-                    : OptionalLong.empty());
+        .thenApply(status ->
+            status.hasClockMillis() && status.getNode().equals(member.node())
+                ? OptionalLong.of(status.getClockMillis())
+                : OptionalLong.empty());
   }
 
   private RaftReplicaOptions replicaOptions(Duration standAfter) {

@@ -244,9 +244,8 @@ final class HostedReplicas implements BrokerGroupHosting {
   String problems() {
     return all().stream()
         .filter(HostedReplica::isGivenUp)
-        .map(
-            group ->
-                "group %s was given up: %s".formatted(group.name(), group.readiness().reason()))
+        .map(group ->
+            "group %s was given up: %s".formatted(group.name(), group.readiness().reason()))
         .collect(Collectors.joining("; "));
   }
 

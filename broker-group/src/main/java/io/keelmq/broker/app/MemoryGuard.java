@@ -50,15 +50,14 @@ final class MemoryGuard implements AutoCloseable {
 
   /** Ends the process after an OutOfMemoryError that no code caught, on any thread. */
   static void endOnUncaughtError() {
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) -> {
-          for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof OutOfMemoryError) {
-              end("thread %s: %s".formatted(thread.getName(), cause));
-            }
-          }
-          LOG.error("thread {} ended", thread.getName(), failure);
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+      for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+        if (cause instanceof OutOfMemoryError) {
+          end("thread %s: %s".formatted(thread.getName(), cause));
+        }
+      }
+      LOG.error("thread {} ended", thread.getName(), failure);
+    });
   }
 
   void start() {

@@ -81,13 +81,12 @@ public final class ArchiveReader implements AutoCloseable {
         .find(object, address, bytes)
         .map(CompletableFuture::completedFuture)
         .orElseGet(() -> fetch(object, address, bytes))
-        .thenApply(
-            hit -> {
-              if (hit.isFirstOfQueue()) {
-                readAhead(hit.part(), hit.body().queue(), successors);
-              }
-              return hit.body().in(block(hit), bytes);
-            });
+        .thenApply(hit -> {
+          if (hit.isFirstOfQueue()) {
+            readAhead(hit.part(), hit.body().queue(), successors);
+          }
+          return hit.body().in(block(hit), bytes);
+        });
   }
 
   /** Fails the reads that wait. The store stays open. */
@@ -102,14 +101,11 @@ public final class ArchiveReader implements AutoCloseable {
 
   private CompletableFuture<Hit> fetch(ArchiveObject object, BodyAddress address, int bytes) {
     return footer(object)
-        .thenCompose(
-            footer ->
-                page(footer, partOf(object, footer.pageOf(address), address))
-                    .thenApply(page -> partOf(object, page.chunkOf(address, bytes), address))
-                    .thenCompose(
-                        part ->
-                            chunk(footer, part)
-                                .thenApply(chunk -> hit(part, chunk, address, bytes))));
+        .thenCompose(footer ->
+            page(footer, partOf(object, footer.pageOf(address), address))
+                .thenApply(page -> partOf(object, page.chunkOf(address, bytes), address))
+                .thenCompose(part ->
+                    chunk(footer, part).thenApply(chunk -> hit(part, chunk, address, bytes))));
   }
 
   private Hit hit(Part part, Chunk chunk, BodyAddress address, int bytes) {
@@ -136,19 +132,18 @@ public final class ArchiveReader implements AutoCloseable {
   private void readAhead(Part current, QueueKey queue, Successors successors) {
     ArchiveObject object = current.object();
     footer(object)
-        .thenAccept(
-            footer -> {
-              int left = CHUNKS_AHEAD;
-              for (int next : footer.chunksOf(queue, current.number() + 1).limit(left).toArray()) {
-                fetchAhead(footer, new Part(object, next));
-                left--;
-              }
-              if (left > 0) {
-                List<ArchiveObject> following = following(object, successors);
-                following.stream().limit(left).forEach(next -> fetchFirstChunk(next, queue));
-                following.forEach(this::footer);
-              }
-            });
+        .thenAccept(footer -> {
+          int left = CHUNKS_AHEAD;
+          for (int next : footer.chunksOf(queue, current.number() + 1).limit(left).toArray()) {
+            fetchAhead(footer, new Part(object, next));
+            left--;
+          }
+          if (left > 0) {
+            List<ArchiveObject> following = following(object, successors);
+            following.stream().limit(left).forEach(next -> fetchFirstChunk(next, queue));
+            following.forEach(this::footer);
+          }
+        });
   }
 
   private static List<ArchiveObject> following(ArchiveObject object, Successors successors) {
@@ -161,23 +156,21 @@ public final class ArchiveReader implements AutoCloseable {
 
   private void fetchFirstChunk(ArchiveObject object, QueueKey queue) {
     footer(object)
-        .thenAccept(
-            footer ->
-                footer
-                    .chunksOf(queue, 0)
-                    .findFirst()
-                    .ifPresent(first -> fetchAhead(footer, new Part(object, first))));
+        .thenAccept(footer ->
+            footer
+                .chunksOf(queue, 0)
+                .findFirst()
+                .ifPresent(first -> fetchAhead(footer, new Part(object, first))));
   }
 
   private void fetchAhead(Footer footer, Part part) {
     if (cache.beginAhead(part, footer.chunks().get(part.number()).extent().bytes())) {
       chunk(footer, part)
-          .whenComplete(
-              (chunk, failure) -> {
-                if (failure != null) {
-                  cache.endAhead(part);
-                }
-              });
+          .whenComplete((chunk, failure) -> {
+            if (failure != null) {
+              cache.endAhead(part);
+            }
+          });
     }
   }
 

@@ -60,7 +60,7 @@ final class ChunkBuilder {
     if (sections.isEmpty() || !queue.equals(last)) {
       sections.add(new Section(queue, new ArrayList<>()));
     }
-    sections.get(sections.size() - 1).bodies().add(new Body(address, body.remaining()));
+    sections.getLast().bodies().add(new Body(address, body.remaining()));
     last = queue;
     plainBytes += body.remaining();
     bodies++;
@@ -103,9 +103,12 @@ final class ChunkBuilder {
         index = body.address().logIndex();
       }
     }
-    compressed = Bytes.ensureCapacity(compressed, (int) Zstd.compressBound(blockBytes), BLOCK_BYTES);
+    compressed =
+        Bytes.ensureCapacity(compressed, (int) Zstd.compressBound(blockBytes), BLOCK_BYTES);
     int storedBytes =
-        (int) Zstd.compressByteArray(compressed, 0, compressed.length, block, 0, blockBytes, ZSTD_LEVEL);
+        (int)
+            Zstd.compressByteArray(
+                compressed, 0, compressed.length, block, 0, blockBytes, ZSTD_LEVEL);
     out.writeUInt32NoTag(storedBytes);
     out.writeRawBytes(compressed, 0, storedBytes);
     out.flush();

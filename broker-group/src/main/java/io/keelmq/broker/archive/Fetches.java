@@ -77,12 +77,11 @@ final class Fetches<K, V> {
         .apply(key)
         .map(CompletableFuture::completedFuture)
         .or(() -> Optional.ofNullable(running.get(key)))
-        .or(
-            () ->
-                failures
-                    .get(key)
-                    .filter(last -> nanos.getAsLong() - last.atNanos() < FAILURE_PAUSE.toNanos())
-                    .map(last -> CompletableFuture.failedFuture(last.cause())));
+        .or(() ->
+            failures
+                .get(key)
+                .filter(last -> nanos.getAsLong() - last.atNanos() < FAILURE_PAUSE.toNanos())
+                .map(last -> CompletableFuture.failedFuture(last.cause())));
   }
 
   private void run(K key, Request<V> request, CompletableFuture<V> result) {

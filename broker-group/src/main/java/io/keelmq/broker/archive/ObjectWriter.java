@@ -106,7 +106,7 @@ public final class ObjectWriter implements Closeable {
     var page = new ArrayList<IndexEntry>();
     while (entries.hasNext()) {
       IndexEntry entry = entries.next();
-      if (!page.isEmpty() && page.get(page.size() - 1).address().equals(entry.address())) {
+      if (!page.isEmpty() && page.getLast().address().equals(entry.address())) {
         continue;
       }
       if (page.size() == IndexPage.MAX_ENTRIES) {

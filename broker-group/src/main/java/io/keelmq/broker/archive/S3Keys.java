@@ -35,11 +35,8 @@ record S3Keys(String id, String secret, Optional<String> sessionToken) {
   static Supplier<S3Keys> source(Optional<Path> file, Map<String, String> environment) {
     S3Keys first =
         file.map(S3Keys::read)
-            .orElseGet(
-                () ->
-                    of(
-                        environment,
-                        "the environment, or in the file " + ArchiveOptions.CREDENTIALS));
+            .orElseGet(() ->
+                of(environment, "the environment, or in the file " + ArchiveOptions.CREDENTIALS));
     return () -> file.map(S3Keys::read).orElse(first);
   }
 

@@ -72,14 +72,13 @@ final class S3Store implements ObjectStore {
                     .proxyConfiguration(proxy -> proxy.useEnvironmentVariablesValues(false))
                     .connectionTimeout(attemptTime)
                     .socketTimeout(attemptTime.multipliedBy(3)))
-            .overrideConfiguration(
-                all ->
-                    all.defaultProfileFile(ProfileFile.aggregator().build())
-                        .apiCallAttemptTimeout(attemptTime)
-                        .retryStrategy(
-                            AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                                .maxAttempts(MAX_ATTEMPTS)
-                                .build()))
+            .overrideConfiguration(all ->
+                all.defaultProfileFile(ProfileFile.aggregator().build())
+                    .apiCallAttemptTimeout(attemptTime)
+                    .retryStrategy(
+                        AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                            .maxAttempts(MAX_ATTEMPTS)
+                            .build()))
             .build();
     return new S3Store(bucket, attemptTime, client);
   }

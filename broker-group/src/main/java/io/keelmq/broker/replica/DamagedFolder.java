@@ -89,11 +89,10 @@ public final class DamagedFolder implements AutoCloseable {
       found = IdentityFile.copyIn(folder).read();
     }
     ReplicaIdentity identity =
-        found.orElseThrow(
-            () ->
-                new DamagedFolderException(
-                    "neither %s nor its copy in %s says whose the folder is: restore one of them, or empty the folder and let the replica rejoin as a new incarnation"
-                        .formatted(IdentityFile.NAME, folder)));
+        found.orElseThrow(() ->
+            new DamagedFolderException(
+                "neither %s nor its copy in %s says whose the folder is: restore one of them, or empty the folder and let the replica rejoin as a new incarnation"
+                    .formatted(IdentityFile.NAME, folder)));
     ReplicaFolder.requireAsConfigured(identity, options);
     return identity;
   }

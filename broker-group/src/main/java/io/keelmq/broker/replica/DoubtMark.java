@@ -40,10 +40,9 @@ final class DoubtMark {
   }
 
   Optional<String> explanation() {
-    return file.map(
-        mark ->
-            "the log's tail is in doubt (%s): this replica waits for a leader, or for all other voters; if one is gone for good, see \"Recover without a voter\" in operations.md"
-                .formatted(mark));
+    return file.map(mark ->
+        "the log's tail is in doubt (%s): this replica waits for a leader, or for all other voters; if one is gone for good, see \"Recover without a voter\" in operations.md"
+            .formatted(mark));
   }
 
   void check() {

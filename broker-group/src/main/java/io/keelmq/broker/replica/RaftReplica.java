@@ -274,12 +274,11 @@ public final class RaftReplica implements Replica, ReplicaControl {
           folder
               .identity()
               .filter(found -> found.stage() != Stage.EMPTIED)
-              .orElseThrow(
-                  () ->
-                      new Refused(
-                          Refused.Reason.NOT_INITIALIZED,
-                          "node %s is not prepared: prepare every replica of the plan first"
-                              .formatted(options.node())));
+              .orElseThrow(() ->
+                  new Refused(
+                      Refused.Reason.NOT_INITIALIZED,
+                      "node %s is not prepared: prepare every replica of the plan first"
+                          .formatted(options.node())));
       if (!identity.plan().clusterId().equals(clusterId)) {
         throw new Refused(
             Refused.Reason.IDENTITY_MISMATCH,

@@ -158,11 +158,10 @@ public record RaftReplicaOptions(
   }
 
   public RaftReplicaOptions withLog(long newSegmentBytes, SegmentedLogOptions.Sync newSync) {
-    return changed(
-        draft -> {
-          draft.segmentBytes = newSegmentBytes;
-          draft.sync = newSync;
-        });
+    return changed(draft -> {
+      draft.segmentBytes = newSegmentBytes;
+      draft.sync = newSync;
+    });
   }
 
   public RaftReplicaOptions withMemory(MemoryBudget budget) {

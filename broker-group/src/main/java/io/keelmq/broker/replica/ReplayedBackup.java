@@ -147,9 +147,8 @@ record ReplayedBackup(Path folder, SavedCatalogue catalogue, Survived survived) 
 
   private static List<String> movingTopics(StateView state) {
     return state.topics().stream()
-        .filter(
-            topic ->
-                topic.spread().filter(spread -> spread.heads().contains(Spread.MOVING)).isPresent())
+        .filter(topic ->
+            topic.spread().filter(spread -> spread.heads().contains(Spread.MOVING)).isPresent())
         .map(topic -> topic.name())
         .toList();
   }

@@ -62,16 +62,15 @@ final class ReplicaArchive implements Archiver.Host {
     this.archiver =
         options
             .archive()
-            .map(
-                access ->
-                    new Archiver(
-                        this,
-                        new ObjectFolder(plan.clusterId(), plan.brokerGroup()),
-                        parts.archived(),
-                        folder.log(),
-                        parts.view(),
-                        bodies,
-                        options.dataFolder().resolve(WORK_FOLDER)));
+            .map(access ->
+                new Archiver(
+                    this,
+                    new ObjectFolder(plan.clusterId(), plan.brokerGroup()),
+                    parts.archived(),
+                    folder.log(),
+                    parts.view(),
+                    bodies,
+                    options.dataFolder().resolve(WORK_FOLDER)));
     this.thread = options.scheduler().pool("archive-" + options.name(), 1, 1);
     this.verifications =
         options.scheduler().pool("archive-verify-" + options.name(), 1, MAX_WAITING_VERIFICATIONS);
@@ -124,17 +123,16 @@ final class ReplicaArchive implements Archiver.Host {
   CompletableFuture<VerifyArchiveResponse> verify(VerifyArchiveRequest request) {
     var result = new CompletableFuture<VerifyArchiveResponse>();
     try {
-      verifications.execute(
-          () -> {
-            try {
-              result.complete(
-                  archiver
-                      .orElseThrow(() -> refused("this broker has no archive.url"))
-                      .verify(request));
-            } catch (Refused | RuntimeException e) {
-              result.completeExceptionally(e);
-            }
-          });
+      verifications.execute(() -> {
+        try {
+          result.complete(
+              archiver
+                  .orElseThrow(() -> refused("this broker has no archive.url"))
+                  .verify(request));
+        } catch (Refused | RuntimeException e) {
+          result.completeExceptionally(e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       result.completeExceptionally(refused("too many verifications wait: try again later"));
     }

@@ -87,16 +87,15 @@ final class ReplicaMembership implements Membership {
     }
     long lastMillis = parts.view().applied().timeMillis();
     return lag.at(storedIndex())
-        .or(
-            () ->
-                lastMillis == 0
-                    ? Optional.empty()
-                    : Optional.of(
-                        Duration.ofMillis(
-                            Math.max(
-                                0,
-                                member.get().timeKeeper().clockMillis(options.wall().millis())
-                                    - parts.view().timeline().clockMillis(lastMillis)))));
+        .or(() ->
+            lastMillis == 0
+                ? Optional.empty()
+                : Optional.of(
+                    Duration.ofMillis(
+                        Math.max(
+                            0,
+                            member.get().timeKeeper().clockMillis(options.wall().millis())
+                                - parts.view().timeline().clockMillis(lastMillis)))));
   }
 
   /** A demoted voter may never hear that Raft has removed it. */

@@ -62,14 +62,11 @@ record ReplicaReport(
   private Optional<String> cutOff(Leadership now, List<Unreachable> unreachable) {
     String ports =
         unreachable.stream()
-            .filter(
-                peer ->
-                    now.leaderNode()
-                        .map(
-                            leader ->
-                                peer.port() == Unreachable.Port.CLIENT
-                                    && peer.node().equals(leader))
-                        .orElse(peer.port() == Unreachable.Port.RAFT))
+            .filter(peer ->
+                now.leaderNode()
+                    .map(leader ->
+                        peer.port() == Unreachable.Port.CLIENT && peer.node().equals(leader))
+                    .orElse(peer.port() == Unreachable.Port.RAFT))
             .map(Unreachable::toString)
             .collect(Collectors.joining(", "));
     String effect = now.leaderNode().isEmpty() ? "no leader is known" : "calls cannot be forwarded";

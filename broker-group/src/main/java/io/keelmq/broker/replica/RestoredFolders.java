@@ -169,10 +169,9 @@ public final class RestoredFolders implements BackupRestorer {
     var plan = new Plan(clusterId, group, incarnations(members));
     for (Member member : members) {
       ReplicaIdentity.flawOfNew(plan, member.node(), group, member.raftAddress())
-          .ifPresent(
-              flaw -> {
-                throw new IllegalArgumentException(flaw);
-              });
+          .ifPresent(flaw -> {
+            throw new IllegalArgumentException(flaw);
+          });
     }
     return plan;
   }

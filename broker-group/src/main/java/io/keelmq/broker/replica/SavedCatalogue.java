@@ -76,9 +76,8 @@ record SavedCatalogue(String group, BrokerGroups groups, long version) {
     return saved.stream()
         .filter(each -> each.groups.self() == 0)
         .max(Comparator.comparingInt(each -> each.groups.names().size()))
-        .orElseThrow(
-            () ->
-                new DamagedBackupException(
-                    "the backup of the first group is missing, which has the catalogue"));
+        .orElseThrow(() ->
+            new DamagedBackupException(
+                "the backup of the first group is missing, which has the catalogue"));
   }
 }

@@ -305,11 +305,9 @@ final class StorageWatch {
     /** Raft may hold the lock that this needs. */
     @Override
     public void transferLeadership() {
-      thread.execute(
-          () ->
-              LOG.warn(
-                  "asked another replica to take over, status={}",
-                  successors.transferLeadership()));
+      thread.execute(() ->
+          LOG.warn(
+              "asked another replica to take over, status={}", successors.transferLeadership()));
     }
 
     /**

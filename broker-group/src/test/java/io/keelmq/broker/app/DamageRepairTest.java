@@ -175,10 +175,9 @@ class DamageRepairTest {
         assertThrows(
             IOException.class,
             () ->
-                repair.open(
-                    () -> {
-                      throw foreign;
-                    })));
+                repair.open(() -> {
+                  throw foreign;
+                })));
     assertEquals(List.of(), asked);
     assertEquals(0, repair.found());
   }
@@ -198,11 +197,10 @@ class DamageRepairTest {
 
     // Known damage is not searched for again: opening a folder does not read sealed segments.
     repair
-        .open(
-            () -> {
-              assertTrue(Files.exists(folder.resolve("set-aside-1")));
-              return open();
-            })
+        .open(() -> {
+          assertTrue(Files.exists(folder.resolve("set-aside-1")));
+          return open();
+        })
         .close();
     assertEquals(1, repair.found());
     assertEquals(1, repair.repairs());

@@ -75,14 +75,13 @@ class DiskRepairTest {
   @Test
   void triesAgainWhenTheDiskFailsWhileItOpens() {
     var repair =
-        repair(
-            stand -> {
-              shutdown.step("close", LONG, () -> done.add("close"));
-              done.add("open");
-              if (done.stream().filter("open"::equals).count() == 1) {
-                throw eio();
-              }
-            });
+        repair(stand -> {
+          shutdown.step("close", LONG, () -> done.add("close"));
+          done.add("open");
+          if (done.stream().filter("open"::equals).count() == 1) {
+            throw eio();
+          }
+        });
 
     repair.failed(eio());
 

@@ -167,12 +167,11 @@ class HostedReplicasTest {
     prepare(options, "g1");
     var mayOpen = new CompletableFuture<Void>();
     var disk = new FailingDisk();
-    disk.beforeLocks(
-        file -> {
-          if (file.startsWith(folder.resolve("groups"))) {
-            mayOpen.join();
-          }
-        });
+    disk.beforeLocks(file -> {
+      if (file.startsWith(folder.resolve("groups"))) {
+        mayOpen.join();
+      }
+    });
     var start = new FutureTask<>(() -> TestBroker.start(options, disk));
     try {
       assertPortIsClosedIn("awaitOthers", start, options);
@@ -305,7 +304,7 @@ class HostedReplicasTest {
 
       disk.failNextForce();
       // An idle group writes nothing. The outcome of this call does not matter.
-      var unused =
+      var _ =
           AdminGrpc.newFutureStub(broker.channel())
               .withInterceptors(BrokerGroupHeader.naming("g1"))
               .confirmTime(ConfirmTimeRequest.getDefaultInstance());

@@ -46,12 +46,11 @@ class LastExitTest {
     try (var lastExit = new LastExit(folder)) {
       lastExit.write("the first reason");
       var writes =
-          CompletableFuture.runAsync(
-              () -> {
-                for (int i = 0; i < 2_000; i++) {
-                  lastExit.write("reason " + i);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < 2_000; i++) {
+              lastExit.write("reason " + i);
+            }
+          });
 
       while (!writes.isDone()) {
         assertTrue(Files.size(folder.resolve(LastExit.NAME)) > 0);

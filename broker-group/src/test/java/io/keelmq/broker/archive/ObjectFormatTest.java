@@ -131,7 +131,9 @@ class ObjectFormatTest {
 
   private void assertDamaged(ArchiveObject object, byte[] content) {
     store.objects.put("o", content);
-    var failure = assertThrows(ArchiveException.class, () -> ObjectCheck.verify(store, object, (address, body) -> {}));
+    var failure =
+        assertThrows(
+            ArchiveException.class, () -> ObjectCheck.verify(store, object, (address, body) -> {}));
     assertEquals(Kind.DAMAGED, failure.kind());
   }
 }

@@ -78,10 +78,9 @@ class ArchiveTest {
     String name = leader.verifyArchive(list).get().getObjects(0).getName();
     Files.write(bucket.resolve(name), new byte[] {1});
 
-    cluster.group.until(
-        () ->
-            leader.log().stored(firstRun(leader)).isEmpty()
-                && leader.archiveStatus().orElseThrow().getDamagedCount() > 0);
+    cluster.group.until(() ->
+        leader.log().stored(firstRun(leader)).isEmpty()
+            && leader.archiveStatus().orElseThrow().getDamagedCount() > 0);
 
     assertEquals(name, leader.archiveStatus().orElseThrow().getDamaged(0).getName());
     cluster.send(1);

@@ -114,14 +114,13 @@ class LeadershipTransferTest {
     Node leader = raft(cluster, from);
     var stalled = new AtomicBoolean();
     FailingDisk disk = disks.get(to);
-    disk.beforeNextForce(
-        () -> {
-          disk.stallForces();
-          stalled.set(true);
-        });
+    disk.beforeNextForce(() -> {
+      disk.stallForces();
+      stalled.set(true);
+    });
     try {
       ByteBuffer record = ReplicaCluster.record("late");
-      var unused =
+      var _ =
           ReplicaCluster.propose(
               cluster.replica(from),
               ReplicaCluster.sendCommand("p2", 1, record.remaining()),
@@ -141,11 +140,10 @@ class LeadershipTransferTest {
       cluster.set(
           node,
           options ->
-              options.withReaderWaits(
-                  () -> {
-                    Optional.ofNullable(stalls.get(node)).ifPresent(ApplyStall::holdApplyThread);
-                    return true;
-                  }));
+              options.withReaderWaits(() -> {
+                Optional.ofNullable(stalls.get(node)).ifPresent(ApplyStall::holdApplyThread);
+                return true;
+              }));
     }
     return cluster.begin();
   }

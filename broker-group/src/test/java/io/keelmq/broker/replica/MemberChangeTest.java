@@ -47,20 +47,18 @@ class MemberChangeTest {
               TestCommands.announceReplica(
                   "n4", fourth.raftAddress(), fourth.clientAddress(), false),
               false));
-      cluster.joinUntil(
-          () ->
-              cluster
-                  .memberRecord("n4")
-                  .filter(memberRecord -> memberRecord.voting() != 0)
-                  .isPresent());
+      cluster.joinUntil(() ->
+          cluster
+              .memberRecord("n4")
+              .filter(memberRecord -> memberRecord.voting() != 0)
+              .isPresent());
       String leaving = cluster.leaderNode();
 
       done(change(cluster, TestCommands.retireReplica(leaving), false));
-      cluster.until(
-          () ->
-              cluster.replicas().stream()
-                  .filter(one -> one.leadership().isLeader())
-                  .anyMatch(one -> one.state().member(leaving).isEmpty()));
+      cluster.until(() ->
+          cluster.replicas().stream()
+              .filter(one -> one.leadership().isLeader())
+              .anyMatch(one -> one.state().member(leaving).isEmpty()));
 
       assertNotEquals(leaving, cluster.leaderNode());
       cluster.close(leaving);

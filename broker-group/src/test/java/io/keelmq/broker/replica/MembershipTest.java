@@ -213,11 +213,10 @@ class MembershipTest {
       await()
           .during(4 * timeout.toMillis(), MILLISECONDS)
           .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-          .until(
-              () -> {
-                cluster.join();
-                return cluster.replicas().stream().noneMatch(one -> one.leadership().isLeader());
-              });
+          .until(() -> {
+            cluster.join();
+            return cluster.replicas().stream().noneMatch(one -> one.leadership().isLeader());
+          });
 
       assertFalse(cluster.replica(wiped).status().started());
       assertFalse(Files.exists(cluster.dataFolder(wiped).resolve(IdentityFile.NAME)));

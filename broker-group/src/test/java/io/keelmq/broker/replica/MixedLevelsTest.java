@@ -303,17 +303,16 @@ class MixedLevelsTest {
   private static void proposesNone(ReplicaCluster cluster, List<LogCommand> commands) {
     await()
         .atMost(ReplicaCluster.DEADLINE_SECONDS, SECONDS)
-        .untilAsserted(
-            () -> {
-              for (LogCommand command : commands) {
-                ProposalOutcome outcome =
-                    ReplicaCluster.propose(cluster.leader(), command, LevelFive.records(command))
-                        .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
-                var refused =
-                    assertInstanceOf(ProposalOutcome.NotProposed.class, outcome, command::toString);
-                assertEquals(ProposalOutcome.Reason.FEATURE_LEVEL, refused.reason());
-              }
-            });
+        .untilAsserted(() -> {
+          for (LogCommand command : commands) {
+            ProposalOutcome outcome =
+                ReplicaCluster.propose(cluster.leader(), command, LevelFive.records(command))
+                    .get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
+            var refused =
+                assertInstanceOf(ProposalOutcome.NotProposed.class, outcome, command::toString);
+            assertEquals(ProposalOutcome.Reason.FEATURE_LEVEL, refused.reason());
+          }
+        });
   }
 
   private static List<Integer> queuesWithOffsetsAfterGrowth(ReplicaCluster cluster, int queues)
@@ -332,23 +331,21 @@ class MixedLevelsTest {
     cluster.apply(
         TestCommands.recordMembers(
             cluster.plan().members().stream()
-                .map(
-                    one ->
-                        TestCommands.founder(
-                            one.node(), one.raftAddress(), one.clientAddress(), one.incarnation()))
+                .map(one ->
+                    TestCommands.founder(
+                        one.node(), one.raftAddress(), one.clientAddress(), one.incarnation()))
                 .toList()));
     cluster.apply(
         TestCommands.announceReplica("n4", fourth.raftAddress(), fourth.clientAddress(), false));
 
-    cluster.joinUntil(
-        () ->
-            cluster
-                .replica("n4")
-                .status()
-                .reason()
-                .startsWith(
-                    "n4 has version 0.1.0, which supports feature levels 1; the group runs at level"
-                        + " 2, to which version 0.2.0 raised it"));
+    cluster.joinUntil(() ->
+        cluster
+            .replica("n4")
+            .status()
+            .reason()
+            .startsWith(
+                "n4 has version 0.1.0, which supports feature levels 1; the group runs at level"
+                    + " 2, to which version 0.2.0 raised it"));
     assertFalse(cluster.replica("n4").status().started());
 
     cluster.close("n4");
@@ -448,11 +445,10 @@ class MixedLevelsTest {
   }
 
   private static void hearUntil(ReplicaCluster cluster, Callable<Boolean> condition) {
-    cluster.until(
-        () -> {
-          hear(cluster);
-          return condition.call();
-        });
+    cluster.until(() -> {
+      hear(cluster);
+      return condition.call();
+    });
   }
 
   private static int storeFormat(Path dataFolder) throws RocksDBException {

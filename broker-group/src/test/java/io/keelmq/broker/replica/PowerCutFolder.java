@@ -182,12 +182,11 @@ public final class PowerCutFolder {
     probe();
     for (Path each : missing) {
       at(each.getParent())
-          .ifPresent(
-              parent -> {
-                String name = each.getFileName().toString();
-                Optional.ofNullable(parent.names.get(name))
-                    .ifPresent(made -> parent.durableNames.put(name, made));
-              });
+          .ifPresent(parent -> {
+            String name = each.getFileName().toString();
+            Optional.ofNullable(parent.names.get(name))
+                .ifPresent(made -> parent.durableNames.put(name, made));
+          });
     }
     return result;
   }
@@ -198,11 +197,10 @@ public final class PowerCutFolder {
     Optional<Node> node = at(path);
     Object result = call.run();
     if (name.startsWith("force") && !lies.test(name, path)) {
-      node.ifPresent(
-          forced -> {
-            forced.durableBytes = forced.bytes;
-            forced.durableNames = new TreeMap<>(forced.names);
-          });
+      node.ifPresent(forced -> {
+        forced.durableBytes = forced.bytes;
+        forced.durableNames = new TreeMap<>(forced.names);
+      });
     }
     cut("after " + name + " of " + path.getFileName());
     return result;
@@ -247,20 +245,18 @@ public final class PowerCutFolder {
       found.put(path, null);
     }
     names(node, ofNames)
-        .forEach(
-            (name, child) ->
-                survive(child, path.isEmpty() ? name : path + "/" + name, ofNames, ofBytes, found));
+        .forEach((name, child) ->
+            survive(child, path.isEmpty() ? name : path + "/" + name, ofNames, ofBytes, found));
   }
 
   private Map<String, Node> names(Node folder, Survival survival) {
     var left = new TreeMap<>(folder.durableNames);
     var changed = new TreeSet<>(folder.durableNames.keySet());
     changed.addAll(folder.names.keySet());
-    changed.removeIf(
-        name -> {
-          Node before = folder.durableNames.get(name);
-          return before != null && before.equals(folder.names.get(name));
-        });
+    changed.removeIf(name -> {
+      Node before = folder.durableNames.get(name);
+      return before != null && before.equals(folder.names.get(name));
+    });
     for (String name : List.copyOf(changed)) {
       Node now = folder.names.get(name);
       boolean survives =

@@ -142,15 +142,13 @@ class ProvedPeersTest {
   }
 
   private static void raiseTo(ReplicaCluster group, int level) {
-    group.until(
-        () -> {
-          RaftReplica leader = group.leader();
-          group
-              .replicas()
-              .forEach(
-                  other -> leader.heardLevels(other.status().peerId(), other.status().levels()));
-          return group.replicas().stream().allMatch(one -> one.state().features().level() >= level);
-        });
+    group.until(() -> {
+      RaftReplica leader = group.leader();
+      group
+          .replicas()
+          .forEach(other -> leader.heardLevels(other.status().peerId(), other.status().levels()));
+      return group.replicas().stream().allMatch(one -> one.state().features().level() >= level);
+    });
   }
 
   private String address(String node) {

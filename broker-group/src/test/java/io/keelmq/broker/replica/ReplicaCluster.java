@@ -229,11 +229,10 @@ public final class ReplicaCluster implements AutoCloseable {
 
   /** Repeats the join rounds until the condition is true. */
   void joinUntil(Callable<Boolean> condition) {
-    until(
-        () -> {
-          join();
-          return condition.call();
-        });
+    until(() -> {
+      join();
+      return condition.call();
+    });
   }
 
   /**
@@ -241,15 +240,13 @@ public final class ReplicaCluster implements AutoCloseable {
    * progress.
    */
   public MemberRecord joinUntilVoter(String node) {
-    joinUntil(
-        () -> {
-          String runs = replica(node).status().peerId();
-          return memberRecord(node)
-              .filter(
-                  memberRecord ->
-                      memberRecord.joining() == 0 && runs.endsWith(":" + memberRecord.voting()))
-              .isPresent();
-        });
+    joinUntil(() -> {
+      String runs = replica(node).status().peerId();
+      return memberRecord(node)
+          .filter(memberRecord ->
+              memberRecord.joining() == 0 && runs.endsWith(":" + memberRecord.voting()))
+          .isPresent();
+    });
     return memberRecord(node).orElseThrow();
   }
 
@@ -260,26 +257,24 @@ public final class ReplicaCluster implements AutoCloseable {
   void joinAsLearner(String node) {
     joinUntil(() -> replica(node).status().started());
     var probes = new AtomicInteger();
-    until(
-        () -> {
-          // Repeats the report, because there may have been no leader to receive it.
-          if (probes.getAndIncrement() % 60 == 0 && phase(node) == MemberStage.JOINING) {
-            join();
-          }
-          return phase(node) == MemberStage.CATCHING_UP;
-        });
+    until(() -> {
+      // Repeats the report, because there may have been no leader to receive it.
+      if (probes.getAndIncrement() % 60 == 0 && phase(node) == MemberStage.JOINING) {
+        join();
+      }
+      return phase(node) == MemberStage.CATCHING_UP;
+    });
   }
 
   /** Makes an operator's change of the members, once no earlier change is in its way. */
   void changeMembers(LogCommand change) {
-    joinUntil(
-        () ->
-            leader()
-                        .membership()
-                        .change(new CommandOrigin(77, ++memberChanges), change, false)
-                        .get(DEADLINE_SECONDS, SECONDS)
-                    instanceof ProposalOutcome.Applied applied
-                && applied.reply() instanceof Reply.Done);
+    joinUntil(() ->
+        leader()
+                    .membership()
+                    .change(new CommandOrigin(77, ++memberChanges), change, false)
+                    .get(DEADLINE_SECONDS, SECONDS)
+                instanceof ProposalOutcome.Applied applied
+            && applied.reply() instanceof Reply.Done);
   }
 
   MemberStage phase(String node) throws Exception {
@@ -400,15 +395,14 @@ public final class ReplicaCluster implements AutoCloseable {
 
   /** Transfers the leadership until the node has it. */
   void lead(String node) {
-    until(
-        () -> {
-          RaftReplica leader = leader();
-          if (!leaderNode().equals(node)) {
-            leader.transferLeadership(Optional.of(node));
-            return false;
-          }
-          return true;
-        });
+    until(() -> {
+      RaftReplica leader = leader();
+      if (!leaderNode().equals(node)) {
+        leader.transferLeadership(Optional.of(node));
+        return false;
+      }
+      return true;
+    });
   }
 
   public static CompletableFuture<ProposalOutcome> propose(
@@ -421,14 +415,13 @@ public final class ReplicaCluster implements AutoCloseable {
   /** Proposes a command to the current leader until it is applied. */
   public ProposalOutcome.Applied apply(LogCommand command, ByteBuffer... records) {
     var applied = new CompletableFuture<ProposalOutcome.Applied>();
-    until(
-        () -> {
-          var outcome = propose(leader(), command, records).get(DEADLINE_SECONDS, SECONDS);
-          if (outcome instanceof ProposalOutcome.Applied end) {
-            applied.complete(end);
-          }
-          return applied.isDone();
-        });
+    until(() -> {
+      var outcome = propose(leader(), command, records).get(DEADLINE_SECONDS, SECONDS);
+      if (outcome instanceof ProposalOutcome.Applied end) {
+        applied.complete(end);
+      }
+      return applied.isDone();
+    });
     return applied.join();
   }
 
@@ -444,14 +437,12 @@ public final class ReplicaCluster implements AutoCloseable {
 
   /** Raises the group to the level from which its replicas can be ready. */
   void raise() {
-    until(
-        () -> {
-          RaftReplica leader = leader();
-          replicas()
-              .forEach(
-                  other -> leader.heardLevels(other.status().peerId(), other.status().levels()));
-          return leader.state().features().reaches(LevelRange.SERVED);
-        });
+    until(() -> {
+      RaftReplica leader = leader();
+      replicas()
+          .forEach(other -> leader.heardLevels(other.status().peerId(), other.status().levels()));
+      return leader.state().features().reaches(LevelRange.SERVED);
+    });
   }
 
   /** Waits until the leader has applied this many commands since it was opened. */
@@ -520,19 +511,18 @@ public final class ReplicaCluster implements AutoCloseable {
   /** One line for each running replica, then the members' rows. */
   private String describe() {
     var states = new StringBuilder();
-    running.forEach(
-        (node, replica) ->
-            states
-                .append("\n  ")
-                .append(node)
-                .append(' ')
-                .append(replica.leadership())
-                .append(' ')
-                .append(replica.state().applied())
-                .append(' ')
-                .append(replica.status())
-                .append(' ')
-                .append(replica.state().members()));
+    running.forEach((node, replica) ->
+        states
+            .append("\n  ")
+            .append(node)
+            .append(' ')
+            .append(replica.leadership())
+            .append(' ')
+            .append(replica.state().applied())
+            .append(' ')
+            .append(replica.status())
+            .append(' ')
+            .append(replica.state().members()));
     return states.append("\n  fatal ").append(fatal).toString();
   }
 

@@ -148,11 +148,10 @@ class ReplicaFailureTest {
           () -> cluster.replica("n2").diskTroubles().equals(Set.of(DiskTrouble.ON_PROBATION)));
       cluster.replica("n1").heard("n2", DiskTrouble.ON_PROBATION);
 
-      disk.beforeNextForce(
-          () -> {
-            disk.stallForces();
-            nanos.addAndGet(SECONDS.toNanos(2));
-          });
+      disk.beforeNextForce(() -> {
+        disk.stallForces();
+        nanos.addAndGet(SECONDS.toNanos(2));
+      });
       try {
         cluster.send("during");
         cluster.until(() -> leads(cluster.replica("n3")));
@@ -285,12 +284,11 @@ class ReplicaFailureTest {
   }
 
   private static void leadWith(ReplicaCluster cluster, String node) throws Exception {
-    cluster.until(
-        () -> {
-          if (!cluster.leaderNode().equals(node)) {
-            cluster.leader().transferLeadership(Optional.of(node));
-          }
-          return cluster.replica(node).leadership().isLeader();
-        });
+    cluster.until(() -> {
+      if (!cluster.leaderNode().equals(node)) {
+        cluster.leader().transferLeadership(Optional.of(node));
+      }
+      return cluster.replica(node).leadership().isLeader();
+    });
   }
 }

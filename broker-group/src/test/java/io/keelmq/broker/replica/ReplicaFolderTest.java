@@ -248,13 +248,12 @@ class ReplicaFolderTest {
     ReplicaIdentity identity = identityFile.read().orElseThrow();
     var members =
         identity.plan().members().stream()
-            .map(
-                member ->
-                    new Member(
-                        member.node(),
-                        member.raftAddress(),
-                        member.incarnation() ^ 1,
-                        member.clientAddress()))
+            .map(member ->
+                new Member(
+                    member.node(),
+                    member.raftAddress(),
+                    member.incarnation() ^ 1,
+                    member.clientAddress()))
             .toList();
     var plan = new Plan("another", identity.plan().brokerGroup(), members);
 

@@ -377,15 +377,12 @@ class RestoredFoldersTest {
       throws Exception {
     group.set("n1", options -> inOldGroup(options).withArchive(access));
     RaftReplica replica = group.open("n1");
-    group.until(
-        () ->
-            replica
-                .archiveStatus()
-                .filter(
-                    its ->
-                        its.getObjects() > 0
-                            && its.getInheritedObjects() + its.getRetiredObjects() == 0)
-                .isPresent());
+    group.until(() ->
+        replica
+            .archiveStatus()
+            .filter(its ->
+                its.getObjects() > 0 && its.getInheritedObjects() + its.getRetiredObjects() == 0)
+            .isPresent());
     return replica;
   }
 

@@ -78,11 +78,9 @@ class SnapshotConflictTest {
       var back = cluster.group.open(lonely);
       cluster.group.until(() -> ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") > 0);
       // JRaft uses the last index of the log, before any new entry corrects it.
-      cluster.group.until(
-          () ->
-              node(cluster, lonely).getLastLogIndex() == back.status().logLastIndex()
-                  && back.status().logLastIndex()
-                      == cluster.group.leader().status().logLastIndex());
+      cluster.group.until(() ->
+          node(cluster, lonely).getLastLogIndex() == back.status().logLastIndex()
+              && back.status().logLastIndex() == cluster.group.leader().status().logLastIndex());
       // Writes up to and beyond the indexes of the orphaned entries.
       cluster.send(2 * ORPHANS);
 

@@ -135,26 +135,25 @@ class SnapshotInstallTest {
       long before = back.state().applied().index();
       var failures = new ArrayList<RuntimeException>();
       var reading =
-          CompletableFuture.runAsync(
-              () -> {
-                long last = before;
-                mayRestore.countDown();
-                while (last == before
-                    || ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") == 0) {
-                  try {
-                    var topic = back.state().topic(ReplicaCluster.TOPIC).orElseThrow();
-                    back.state().runs(topic.id(), 0, 0, 100);
-                    long now = back.state().applied().index();
-                    if (now < last) {
-                      throw new IllegalStateException("went back from " + last + " to " + now);
-                    }
-                    last = now;
-                  } catch (RuntimeException e) {
-                    failures.add(e);
-                    return;
-                  }
+          CompletableFuture.runAsync(() -> {
+            long last = before;
+            mayRestore.countDown();
+            while (last == before
+                || ReplicaCluster.metric(back, "keelmq_snapshot_installs_total") == 0) {
+              try {
+                var topic = back.state().topic(ReplicaCluster.TOPIC).orElseThrow();
+                back.state().runs(topic.id(), 0, 0, 100);
+                long now = back.state().applied().index();
+                if (now < last) {
+                  throw new IllegalStateException("went back from " + last + " to " + now);
                 }
-              });
+                last = now;
+              } catch (RuntimeException e) {
+                failures.add(e);
+                return;
+              }
+            }
+          });
 
       reading.get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
 
@@ -214,12 +213,11 @@ class SnapshotInstallTest {
       var mayRestore = new CountDownLatch(1);
       var back = openHeld(cluster, away, mayRestore);
       var reported = new CompletableFuture<Boolean>();
-      back.onApplied(
-          effects -> {
-            if (effects.contains(new Effect.StateReplaced())) {
-              reported.complete(true);
-            }
-          });
+      back.onApplied(effects -> {
+        if (effects.contains(new Effect.StateReplaced())) {
+          reported.complete(true);
+        }
+      });
 
       mayRestore.countDown();
       awaitInstalls(cluster, back, 1);
@@ -284,24 +282,22 @@ class SnapshotInstallTest {
   }
 
   private static void addLearner(SnapshotCluster cluster, Member learner) {
-    cluster.group.until(
-        () -> {
-          String leader = cluster.group.leaderNode();
-          var plan = cluster.group.plan();
-          var peer =
-              plan.members().stream()
-                  .filter(one -> one.node().equals(leader))
-                  .map(ReplicaIdentity::peerId)
-                  .findFirst()
-                  .orElseThrow();
-          var added = new CompletableFuture<Boolean>();
-          NodeManager.getInstance()
-              .get(plan.brokerGroup(), peer)
-              .addLearners(
-                  List.of(ReplicaIdentity.peerId(learner)),
-                  status -> added.complete(status.isOk()));
-          return added.get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
-        });
+    cluster.group.until(() -> {
+      String leader = cluster.group.leaderNode();
+      var plan = cluster.group.plan();
+      var peer =
+          plan.members().stream()
+              .filter(one -> one.node().equals(leader))
+              .map(ReplicaIdentity::peerId)
+              .findFirst()
+              .orElseThrow();
+      var added = new CompletableFuture<Boolean>();
+      NodeManager.getInstance()
+          .get(plan.brokerGroup(), peer)
+          .addLearners(
+              List.of(ReplicaIdentity.peerId(learner)), status -> added.complete(status.isOk()));
+      return added.get(ReplicaCluster.DEADLINE_SECONDS, SECONDS);
+    });
   }
 
   private void refusesAndRetries(String inFolder, String suffix) throws Exception {
@@ -470,12 +466,11 @@ class SnapshotInstallTest {
 
       sendAndTrimAll(cluster);
       int trimmed = cluster.sent();
-      cluster.group.until(
-          () -> {
-            cluster.send(1);
-            SnapshotCluster.snapshot(leader);
-            return leader.status().logFirstIndex() > sent + 1;
-          });
+      cluster.group.until(() -> {
+        cluster.send(1);
+        SnapshotCluster.snapshot(leader);
+        return leader.status().logFirstIndex() > sent + 1;
+      });
 
       assertTrue(leader.snapshotStatus().sending());
       mayRestore.countDown();
@@ -512,12 +507,11 @@ class SnapshotInstallTest {
 
   /** Repeats the transfer, because a busy cluster may refuse it. */
   private static void awaitLead(SnapshotCluster cluster, String old, String other) {
-    cluster.group.until(
-        () -> {
-          if (cluster.group.leaderNode().equals(old)) {
-            cluster.group.replica(old).transferLeadership(Optional.of(other));
-          }
-          return cluster.group.replica(other).leadership().isLeader();
-        });
+    cluster.group.until(() -> {
+      if (cluster.group.leaderNode().equals(old)) {
+        cluster.group.replica(old).transferLeadership(Optional.of(other));
+      }
+      return cluster.group.replica(other).leadership().isLeader();
+    });
   }
 }

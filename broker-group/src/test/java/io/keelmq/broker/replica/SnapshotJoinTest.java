@@ -188,13 +188,12 @@ class SnapshotJoinTest {
     cluster.group.until(() -> cluster.group.replica(next).leadership().leaderNode().isEmpty());
     assertEquals(0, ReplicaCluster.metric(joiner(), "keelmq_snapshot_installs_total"));
     cluster.group.open(dying);
-    cluster.group.until(
-        () -> {
-          if (cluster.group.leaderNode().equals(dying)) {
-            cluster.group.replica(dying).transferLeadership(Optional.of(next));
-          }
-          return cluster.group.replica(next).leadership().isLeader();
-        });
+    cluster.group.until(() -> {
+      if (cluster.group.leaderNode().equals(dying)) {
+        cluster.group.replica(dying).transferLeadership(Optional.of(next));
+      }
+      return cluster.group.replica(next).leadership().isLeader();
+    });
 
     assertEquals(given, cluster.group.joinUntilVoter(wiped).voting());
     assertEquals(1, ReplicaCluster.metric(joiner(), "keelmq_snapshot_installs_total"));

@@ -55,11 +55,10 @@ class CanaryTest {
   @Test
   void findsAMessageThatPassesTheCanary() {
     Tampering fault =
-        commands(
-            command ->
-                command.hasAlterConsumerGroup()
-                    ? Commands.of(command.getAlterConsumerGroup().toBuilder().clearCanary())
-                    : command);
+        commands(command ->
+            command.hasAlterConsumerGroup()
+                ? Commands.of(command.getAlterConsumerGroup().toBuilder().clearCanary())
+                : command);
 
     String found = faults(true, 1, fault).toString();
 
@@ -69,11 +68,10 @@ class CanaryTest {
   @Test
   void findsMessagesThatWaitForACanaryThatHasLeft() {
     Tampering fault =
-        commands(
-            command ->
-                command.hasUpdateFilters()
-                    ? Commands.of(command.getUpdateFilters().toBuilder().clearLeft())
-                    : command);
+        commands(command ->
+            command.hasUpdateFilters()
+                ? Commands.of(command.getUpdateFilters().toBuilder().clearLeft())
+                : command);
 
     String found = faults(false, 1, fault).toString();
 

@@ -64,28 +64,24 @@ class ChangedFilterTest {
 
     assertEquals(List.of(), open());
     assertFalse(letters.isEmpty(), "no message was overtaken");
-    letters.forEach(
-        (letter, reason) -> {
-          assertEquals(DeadLetterReason.DEAD_LETTER_REASON_OVERTAKEN, reason);
-          assertEquals(Sent.RARE_TAG, letter.tag());
-          assertTrue(moves || play.group.wasOvertaken(letter), letter + " was not overtaken");
-        });
+    letters.forEach((letter, reason) -> {
+      assertEquals(DeadLetterReason.DEAD_LETTER_REASON_OVERTAKEN, reason);
+      assertEquals(Sent.RARE_TAG, letter.tag());
+      assertTrue(moves || play.group.wasOvertaken(letter), letter + " was not overtaken");
+    });
   }
 
   @Test
   void findsAMessageThatLeavesTheOrderOfItsQueue() {
     Tampering fault =
-        grants(
-            grant ->
-                Commands.isFromCursor(grant)
-                    ? TestCommands.fromCursor(
-                        grant.getFromOffset(),
-                        grant.getToOffset(),
-                        grant.getCandidatesList().stream()
-                            .map(ChangedFilterTest::withOwnLock)
-                            .toList(),
-                        grant.getWaitsList())
-                    : grant);
+        grants(grant ->
+            Commands.isFromCursor(grant)
+                ? TestCommands.fromCursor(
+                    grant.getFromOffset(),
+                    grant.getToOffset(),
+                    grant.getCandidatesList().stream().map(ChangedFilterTest::withOwnLock).toList(),
+                    grant.getWaitsList())
+                : grant);
 
     String found = assertThrows(Violation.class, () -> play(2, false, fault)).getMessage();
 
@@ -95,17 +91,14 @@ class ChangedFilterTest {
   @Test
   void findsAMessageThatComesAfterItWasOvertaken() {
     Tampering fault =
-        grants(
-            grant ->
-                grant.hasReady()
-                    ? TestCommands.fromReady(
-                        LeaseId.of(grant.getReady()),
-                        grant.getCandidatesList(),
-                        OffsetSet.of(grant.getDone()),
-                        grant.getWaitsList().stream()
-                            .map(ChangedFilterTest::inAnotherGroup)
-                            .toList())
-                    : grant);
+        grants(grant ->
+            grant.hasReady()
+                ? TestCommands.fromReady(
+                    LeaseId.of(grant.getReady()),
+                    grant.getCandidatesList(),
+                    OffsetSet.of(grant.getDone()),
+                    grant.getWaitsList().stream().map(ChangedFilterTest::inAnotherGroup).toList())
+                : grant);
 
     String found = assertThrows(Violation.class, () -> play(2, false, fault)).getMessage();
 

@@ -59,7 +59,7 @@ class DyingConsumersTest {
   private static final Duration PATIENCE = Duration.ofMinutes(30);
   private static final int MESSAGE_GROUPS = 8;
 
-  private enum Kind {
+  enum Kind {
     PLAIN,
     FIFO,
     LITE
@@ -80,14 +80,12 @@ class DyingConsumersTest {
   static Stream<Arguments> runs() {
     return LongStream.of(Seeds.series(1, Seeds.rounds(2, 50)))
         .boxed()
-        .flatMap(
-            seed ->
-                Stream.of(Protocol.values())
-                    .flatMap(
-                        protocol ->
-                            Stream.of(Kind.values())
-                                .filter(kind -> protocol != Protocol.POP || kind == Kind.PLAIN)
-                                .map(kind -> Arguments.of(protocol, kind, seed))));
+        .flatMap(seed ->
+            Stream.of(Protocol.values())
+                .flatMap(protocol ->
+                    Stream.of(Kind.values())
+                        .filter(kind -> protocol != Protocol.POP || kind == Kind.PLAIN)
+                        .map(kind -> Arguments.of(protocol, kind, seed))));
   }
 
   @ParameterizedTest
@@ -215,15 +213,14 @@ class DyingConsumersTest {
               proposed.getSettleLeases().getQueue(),
               proposed.getSettleLeases().getGeneration(),
               proposed.getSettleLeases().getSettlementsList().stream()
-                  .map(
-                      one ->
-                          Commands.isForGoneConsumer(one.getKind())
-                              ? TestCommands.settlement(
-                                  forGone,
-                                  LeaseId.of(one.getLease()),
-                                  OffsetSet.of(one.getOffsets()),
-                                  0)
-                              : one)
+                  .map(one ->
+                      Commands.isForGoneConsumer(one.getKind())
+                          ? TestCommands.settlement(
+                              forGone,
+                              LeaseId.of(one.getLease()),
+                              OffsetSet.of(one.getOffsets()),
+                              0)
+                          : one)
                   .toList());
         }
         return proposed;

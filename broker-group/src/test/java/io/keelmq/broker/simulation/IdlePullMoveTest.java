@@ -70,11 +70,10 @@ class IdlePullMoveTest {
     RemotingSocket socket = cluster.connect(host).asJava();
     var stored = new ArrayList<String>();
 
-    socket.inOneRead(
-        () -> {
-          ask(socket, RequestCode.SET_OFFSET, "2", answer -> {});
-          ask(socket, RequestCode.SET_OFFSET, "1", answer -> {});
-        });
+    socket.inOneRead(() -> {
+      ask(socket, RequestCode.SET_OFFSET, "2", answer -> {});
+      ask(socket, RequestCode.SET_OFFSET, "1", answer -> {});
+    });
     run(3, () -> {});
 
     run(

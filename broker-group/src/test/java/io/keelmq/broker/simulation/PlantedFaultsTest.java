@@ -155,31 +155,28 @@ class PlantedFaultsTest {
   }
 
   private static Tampering acknowledgesUnknownOutcomes() {
-    return outcomesOfSends(
-        outcome ->
-            outcome instanceof ProposalOutcome.Unknown
-                ? new ProposalOutcome.Applied(
-                    1, new Reply.Stored(List.of(0), List.of(0L), List.of(), false))
-                : outcome);
+    return outcomesOfSends(outcome ->
+        outcome instanceof ProposalOutcome.Unknown
+            ? new ProposalOutcome.Applied(
+                1, new Reply.Stored(List.of(0), List.of(0L), List.of(), false))
+            : outcome);
   }
 
   private static Tampering reportsOverloadAsFinal() {
-    return outcomesOfSends(
-        outcome ->
-            outcome instanceof ProposalOutcome.NotProposed refused
-                    && refused.reason() == ProposalOutcome.Reason.OVERLOADED
-                ? new ProposalOutcome.NotProposed(ProposalOutcome.Reason.TOO_LARGE, "planted")
-                : outcome);
+    return outcomesOfSends(outcome ->
+        outcome instanceof ProposalOutcome.NotProposed refused
+                && refused.reason() == ProposalOutcome.Reason.OVERLOADED
+            ? new ProposalOutcome.NotProposed(ProposalOutcome.Reason.TOO_LARGE, "planted")
+            : outcome);
   }
 
   private static Tampering neverConfirmsRepeats() {
-    return outcomesOfSends(
-        outcome ->
-            outcome instanceof ProposalOutcome.Applied applied
-                    && applied.reply() instanceof Reply.Stored stored
-                    && stored.duplicate()
-                ? new ProposalOutcome.NotProposed(ProposalOutcome.Reason.DISK_FULL, "planted")
-                : outcome);
+    return outcomesOfSends(outcome ->
+        outcome instanceof ProposalOutcome.Applied applied
+                && applied.reply() instanceof Reply.Stored stored
+                && stored.duplicate()
+            ? new ProposalOutcome.NotProposed(ProposalOutcome.Reason.DISK_FULL, "planted")
+            : outcome);
   }
 
   private static Tampering createsLeaseGroups(UnaryOperator<ConsumerGroupSettings> change) {
@@ -200,23 +197,18 @@ class PlantedFaultsTest {
   }
 
   private static Tampering returnsAcknowledgedMessages() {
-    return acknowledgements(
-        ack ->
-            TestCommands.settlement(
-                SettleLeases.Kind.NACK,
-                LeaseId.of(ack.getLease()),
-                OffsetSet.of(ack.getOffsets()),
-                0));
+    return acknowledgements(ack ->
+        TestCommands.settlement(
+            SettleLeases.Kind.NACK, LeaseId.of(ack.getLease()), OffsetSet.of(ack.getOffsets()), 0));
   }
 
   /** The messages that came together with a held one stay leased, and block their successors. */
   private static Tampering settlesOnlyWholeLeases() {
-    return acknowledgements(
-        ack ->
-            OffsetSet.of(ack.getOffsets()).size() == 0
-                ? ack
-                : TestCommands.settlement(
-                    ack.getKind(), new LeaseId(1, 0), OffsetSet.of(ack.getOffsets()), 0));
+    return acknowledgements(ack ->
+        OffsetSet.of(ack.getOffsets()).size() == 0
+            ? ack
+            : TestCommands.settlement(
+                ack.getKind(), new LeaseId(1, 0), OffsetSet.of(ack.getOffsets()), 0));
   }
 
   private static Tampering forgetsReturningConsumers() {

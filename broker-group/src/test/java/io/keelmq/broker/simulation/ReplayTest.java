@@ -74,11 +74,11 @@ class ReplayTest {
         lines.get(1).matches("replay: mvn .* -Dtest='SimulationTest#planted' .* -Dseed=5"), text);
     // The last step ends the call that has the wrong answer. Steps of other calls may lie between
     // them.
-    String call = lines.get(lines.size() - 1).replaceAll(".*( call \\d+ ).*", "$1");
+    String call = lines.getLast().replaceAll(".*( call \\d+ ).*", "$1");
     assertTrue(
         lines.stream().anyMatch(line -> line.contains(call) && line.contains("offset: -7")), text);
     Path file = Path.of(lines.get(2).substring("all steps: ".length()));
-    assertTrue(Files.readAllLines(file).contains(lines.get(lines.size() - 1)), text);
+    assertTrue(Files.readAllLines(file).contains(lines.getLast()), text);
     Files.delete(file);
   }
 

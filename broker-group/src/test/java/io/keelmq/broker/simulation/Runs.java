@@ -45,11 +45,12 @@ final class Runs {
             .map(line -> line.substring(0, Math.min(line.length(), MAX_LINE_CHARS)))
             .collect(Collectors.joining("\n"));
     return """
-        seed %d: %s
-        replay: mvn test -pl broker-group -am -Dtest='SimulationTest#%s' -Dsurefire.failIfNoSpecifiedTests=false -Dseed=%d
-        all steps: %s
-        last steps:
-        %s"""
+    seed %d: %s
+    replay: mvn test -pl broker-group -am -Dtest='SimulationTest#%s' -Dsurefire.failIfNoSpecifiedTests=false -Dseed=%d
+    all steps: %s
+    last steps:
+    %s\
+    """
         .formatted(seed, failure.getMessage(), test, seed, file, lastSteps);
   }
 

@@ -71,10 +71,9 @@ class TimerFaultsTest {
   void findsKeysThatHoldOnlyWithinAQueue() {
     assertFinds(
         "must not be delivered",
-        runs(
-            run ->
-                run.setTimerKey(
-                    run.getTimerKey().isEmpty() ? "" : run.getTimerKey() + run.getQueue())));
+        runs(run ->
+            run.setTimerKey(
+                run.getTimerKey().isEmpty() ? "" : run.getTimerKey() + run.getQueue())));
   }
 
   @Test

@@ -116,16 +116,15 @@ public final class BenchMain implements Callable<Integer> {
     }
     return comparison
         .report(new Standings(names, pairs))
-        .write(
-            attempts -> {
-              if (!contenders.isEmpty()) {
-                comparison.measure(contenders, attempts);
-              }
-              for (String peer : others) {
-                System.err.println("comparing with " + peer);
-                new Harness(script).compare(peer, loads, comparison.rounds()).forEach(attempts);
-              }
-            });
+        .write(attempts -> {
+          if (!contenders.isEmpty()) {
+            comparison.measure(contenders, attempts);
+          }
+          for (String peer : others) {
+            System.err.println("comparing with " + peer);
+            new Harness(script).compare(peer, loads, comparison.rounds()).forEach(attempts);
+          }
+        });
   }
 
   /** Empty if only a harness measures. */

@@ -88,11 +88,8 @@ record Harness(Path script) {
           case FAILOVER, KILL -> Map.of(Measurement.PAUSE, "gap_ms.median");
         };
     var found = new TreeMap<String, Double>();
-    fields.forEach(
-        (figure, path) ->
-            at(result, path)
-                .filter(value -> value > 0)
-                .ifPresent(value -> found.put(figure, value)));
+    fields.forEach((figure, path) ->
+        at(result, path).filter(value -> value > 0).ifPresent(value -> found.put(figure, value)));
     return new Measurement(
         found, 0, found.size() == fields.size() ? "" : "a figure is missing in " + result);
   }

@@ -101,10 +101,9 @@ public final class KeelExtension
   }
 
   private Running running() {
-    return running.orElseThrow(
-        () ->
-            new IllegalStateException(
-                "the broker has not started: annotate its field with @RegisterExtension"));
+    return running.orElseThrow(() ->
+        new IllegalStateException(
+            "the broker has not started: annotate its field with @RegisterExtension"));
   }
 
   @Override

@@ -51,12 +51,11 @@ final class Relay implements AutoCloseable {
 
   void start() {
     threads
-        .newThread(
-            () -> {
-              while (!server.isClosed()) {
-                accept();
-              }
-            })
+        .newThread(() -> {
+          while (!server.isClosed()) {
+            accept();
+          }
+        })
         .start();
   }
 

@@ -103,7 +103,8 @@ public record Distribution(Path home) {
       String mainClass, List<String> jvmOptions, List<Path> extraClassPath) {
     var command = new ArrayList<String>();
     command.add(jdk("java"));
-    // RocksDB and Netty load native code and use Unsafe. The JVM warns of both without these options.
+    // RocksDB and Netty load native code and use Unsafe. The JVM warns of both without these
+    // options.
     command.add("--enable-native-access=ALL-UNNAMED");
     command.add("--sun-misc-unsafe-memory-access=allow");
     command.addAll(ClassArchive.jvmOptions(home));

@@ -15,11 +15,10 @@ public final class ExitHook implements AutoCloseable {
    * scripts/cluster stop --dir} finds the remaining processes in the cluster's file.
    */
   public static ExitHook killing(LocalCluster cluster, Runnable then) {
-    return new ExitHook(
-        () -> {
-          cluster.killEverything();
-          then.run();
-        });
+    return new ExitHook(() -> {
+      cluster.killEverything();
+      then.run();
+    });
   }
 
   @Override

@@ -92,12 +92,11 @@ public final class Forwarder implements AutoCloseable {
    */
   public void leadTo(List<Node> brokers, Predicate<Node> isReady) {
     threads
-        .newThread(
-            () -> {
-              while (!server.isClosed()) {
-                accept(brokers, isReady);
-              }
-            })
+        .newThread(() -> {
+          while (!server.isClosed()) {
+            accept(brokers, isReady);
+          }
+        })
         .start();
   }
 

@@ -127,14 +127,12 @@ public class LocalCluster {
     return nodes().stream()
         .filter(node -> node.id().equals(name))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new ClusterFailure(
-                    Kind.NOT_FOUND,
-                    "there is no node %s; expected leader or one of %s"
-                        .formatted(
-                            name,
-                            nodes().stream().map(Node::id).collect(Collectors.joining(", ")))));
+        .orElseThrow(() ->
+            new ClusterFailure(
+                Kind.NOT_FOUND,
+                "there is no node %s; expected leader or one of %s"
+                    .formatted(
+                        name, nodes().stream().map(Node::id).collect(Collectors.joining(", ")))));
   }
 
   /**

@@ -45,14 +45,13 @@ public final class LocalProgram {
         .setAllowSubcommandsAsOptionParameters(true)
         .registerConverter(Path.class, HomePath::of)
         .registerConverter(Duration.class, LocalProgram::duration)
-        .setExecutionExceptionHandler(
-            (failure, line, parsed) -> {
-              if (failure instanceof ClusterFailure known) {
-                System.err.println(line.getCommandSpec().root().name() + ": " + known.getMessage());
-                return known.kind().exitCode();
-              }
-              throw failure;
-            })
+        .setExecutionExceptionHandler((failure, line, parsed) -> {
+          if (failure instanceof ClusterFailure known) {
+            System.err.println(line.getCommandSpec().root().name() + ": " + known.getMessage());
+            return known.kind().exitCode();
+          }
+          throw failure;
+        })
         .execute(args);
   }
 

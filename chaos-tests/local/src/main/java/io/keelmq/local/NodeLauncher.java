@@ -111,12 +111,11 @@ public record NodeLauncher(
     if (!node.isBroker()) {
       settings.put("listen", listen(node, node.clientPort()));
       // All nodes have the same users, kind of TLS and routes for SDKs.
-      brokerSettings.forEach(
-          (key, value) -> {
-            if (key.startsWith("users.") || key.startsWith("tls.") || key.startsWith("sdk.")) {
-              settings.put(key, value.replace(NODE, node.id()));
-            }
-          });
+      brokerSettings.forEach((key, value) -> {
+        if (key.startsWith("users.") || key.startsWith("tls.") || key.startsWith("sdk.")) {
+          settings.put(key, value.replace(NODE, node.id()));
+        }
+      });
       return settings;
     }
     settings.put("node", node.id());
@@ -129,15 +128,14 @@ public record NodeLauncher(
       settings.put("ops.advertised", node.ops().toString());
     }
     settings.put("name.servers", nameServers(nodes));
-    brokerSettings.forEach(
-        (key, value) ->
-            settings.put(
-                key,
-                value.equals(PORT)
-                    ? Integer.toString(PortPlan.remotingPort(node, nodes))
-                    : value
-                        .replace(NODE, node.id())
-                        .replace(STABLE_PORT, Integer.toString(PortPlan.stablePort(nodes)))));
+    brokerSettings.forEach((key, value) ->
+        settings.put(
+            key,
+            value.equals(PORT)
+                ? Integer.toString(PortPlan.remotingPort(node, nodes))
+                : value
+                    .replace(NODE, node.id())
+                    .replace(STABLE_PORT, Integer.toString(PortPlan.stablePort(nodes)))));
     return settings;
   }
 

@@ -158,17 +158,16 @@ final class NodeProcesses implements NodeRunner {
     }
     requireJars(launcher.distribution());
     var started = new ArrayList<Node>();
-    locked(
-        () -> {
-          // Another command may have started them since the last read.
-          file = ClusterFile.load(dir());
-          List<Node> down = nodes.stream().filter(node -> !isRunning(node)).toList();
-          down.forEach(NodeProcesses::requireFreePorts);
-          for (Node node : down) {
-            launch(node, jvmOptions);
-            started.add(node);
-          }
-        });
+    locked(() -> {
+      // Another command may have started them since the last read.
+      file = ClusterFile.load(dir());
+      List<Node> down = nodes.stream().filter(node -> !isRunning(node)).toList();
+      down.forEach(NodeProcesses::requireFreePorts);
+      for (Node node : down) {
+        launch(node, jvmOptions);
+        started.add(node);
+      }
+    });
     return started;
   }
 
@@ -180,14 +179,13 @@ final class NodeProcesses implements NodeRunner {
   public void stop(Collection<Node> nodes, Duration graceful) {
     for (Node node : nodes) {
       process(node)
-          .ifPresent(
-              process -> {
-                process.terminate();
-                // A paused process receives the signal only after it continues.
-                if (process.isPaused()) {
-                  process.send(ProcessId.Signal.CONT);
-                }
-              });
+          .ifPresent(process -> {
+            process.terminate();
+            // A paused process receives the signal only after it continues.
+            if (process.isPaused()) {
+              process.send(ProcessId.Signal.CONT);
+            }
+          });
     }
     Waiting.until(graceful, () -> nodes.stream().noneMatch(this::isRunning));
     kill(nodes);
@@ -267,18 +265,17 @@ final class NodeProcesses implements NodeRunner {
     if (node.isBroker()) {
       ports.put("raft", node.raftPort());
     }
-    ports.forEach(
-        (use, port) -> {
-          // A process that has just ended may take a moment to release its ports.
-          if (!Waiting.until(PORT_DEADLINE, () -> PortRuns.isFree(port))) {
-            throw new ClusterFailure(
-                Kind.PRECONDITION,
-                ("port %d (%s of %s) is in use by another program: stop it, or choose others with"
-                        + " --port-offset 100 or --ports free (an existing cluster keeps its ports:"
-                        + " create another one with --dir)")
-                    .formatted(port, use, node.id()));
-          }
-        });
+    ports.forEach((use, port) -> {
+      // A process that has just ended may take a moment to release its ports.
+      if (!Waiting.until(PORT_DEADLINE, () -> PortRuns.isFree(port))) {
+        throw new ClusterFailure(
+            Kind.PRECONDITION,
+            ("port %d (%s of %s) is in use by another program: stop it, or choose others with"
+                    + " --port-offset 100 or --ports free (an existing cluster keeps its ports:"
+                    + " create another one with --dir)")
+                .formatted(port, use, node.id()));
+      }
+    });
   }
 
   /** Called with both locks. */

@@ -31,11 +31,10 @@ public final class OpsProbe {
   /** Empty if there is no response in time. */
   static Optional<Readiness> readiness(HostPort ops, Duration timeout) {
     return OpsResponse.get(ops.toString(), "/ready", timeout, line -> true)
-        .map(
-            response -> {
-              String body = String.join("\n", response.lines());
-              return new Readiness(response.isOk(), find(ROLE, body), find(REASON, body));
-            });
+        .map(response -> {
+          String body = String.join("\n", response.lines());
+          return new Readiness(response.isOk(), find(ROLE, body), find(REASON, body));
+        });
   }
 
   /**

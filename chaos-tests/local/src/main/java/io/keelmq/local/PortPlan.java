@@ -159,14 +159,13 @@ public sealed interface PortPlan {
     int offset = offset(nodes);
     if (offset >= 0 && offset <= 50_000) {
       List<Node> planned = new Offset(offset).place(number, 1);
-      Node next = planned.get(planned.size() - 1);
+      Node next = planned.getLast();
       boolean asPlanned = planned.stream().anyMatch(brokers::contains);
       boolean collides =
           nodes.stream()
-              .anyMatch(
-                  node ->
-                      List.of(node.clientPort(), node.opsPort()).contains(next.clientPort())
-                          || List.of(node.clientPort(), node.opsPort()).contains(next.opsPort()));
+              .anyMatch(node ->
+                  List.of(node.clientPort(), node.opsPort()).contains(next.clientPort())
+                      || List.of(node.clientPort(), node.opsPort()).contains(next.opsPort()));
       if (asPlanned && !collides && next.clientPort() != next.opsPort()) {
         return next;
       }

@@ -56,7 +56,7 @@ public class ReplicaConnection implements AutoCloseable {
 
   private boolean requestSnapshot() {
     try {
-      var unused =
+      var _ =
           AdminGrpc.newBlockingStub(channel)
               .withDeadlineAfter(SNAPSHOT_DEADLINE)
               .takeSnapshot(TakeSnapshotRequest.getDefaultInstance());

@@ -65,19 +65,17 @@ final class RollingRestartCommand implements Callable<Integer> {
   private void show(List<Json> steps, SortedMap<String, GroupLevels> reached) {
     if (parent.output == ClusterCommand.Output.json) {
       var levels = new ArrayList<Json>();
-      reached.forEach(
-          (group, level) ->
-              levels.add(
-                  new Json()
-                      .put("broker_group", group)
-                      .put("feature_level", level.now())
-                      .put("feature_level_possible", level.possible())));
+      reached.forEach((group, level) ->
+          levels.add(
+              new Json()
+                  .put("broker_group", group)
+                  .put("feature_level", level.now())
+                  .put("feature_level_possible", level.possible())));
       System.out.println(
           new Json().putObjects("restarted", steps).putObjects("feature_levels", levels));
     } else {
-      reached.forEach(
-          (group, level) ->
-              System.out.println("group " + group + ": feature level " + level.text()));
+      reached.forEach((group, level) ->
+          System.out.println("group " + group + ": feature level " + level.text()));
     }
   }
 

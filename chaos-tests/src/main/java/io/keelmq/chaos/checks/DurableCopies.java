@@ -36,7 +36,7 @@ public final class DurableCopies {
   /** The current disk has this message. */
   public void present(int producer, long seq) {
     if (ledger.contains(producer, seq)) {
-      disks.get(disks.size() - 1).set(producer, seq);
+      disks.getLast().set(producer, seq);
     }
   }
 

@@ -144,17 +144,15 @@ public final class LeaseVerdict {
   }
 
   private void ofConsumer(Event.OfConsumer event) {
-    if (event instanceof Event.Took took) {
-      took(took);
-    } else if (event instanceof Event.Settles settles) {
-      settles(settles);
-    } else if (event instanceof Event.Settled answer) {
-      settled(answer);
-    } else if (event instanceof Event.Leaves leaves) {
-      leaves(leaves);
-    } else {
-      int group = joined.get(event.consumer()).group();
-      checks.forEach(check -> check.polls(group, event, event instanceof Event.Polls));
+    switch (event) {
+      case Event.Took took -> took(took);
+      case Event.Settles settles -> settles(settles);
+      case Event.Settled answer -> settled(answer);
+      case Event.Leaves leaves -> leaves(leaves);
+      default -> {
+        int group = joined.get(event.consumer()).group();
+        checks.forEach(check -> check.polls(group, event, event instanceof Event.Polls));
+      }
     }
   }
 

@@ -57,14 +57,13 @@ public final class Ledger {
 
   /** Visits the sends that are in this state. */
   void forEach(byte state, Visitor visitor) {
-    counts.forEach(
-        (producer, count) -> {
-          for (long seq = 0; seq < count; seq++) {
-            if (state(producer, seq) == state) {
-              visitor.visit(producer, seq);
-            }
-          }
-        });
+    counts.forEach((producer, count) -> {
+      for (long seq = 0; seq < count; seq++) {
+        if (state(producer, seq) == state) {
+          visitor.visit(producer, seq);
+        }
+      }
+    });
   }
 
   /** Describes a send in state OK. */

@@ -79,12 +79,11 @@ public final class MessageGroupOrder extends LeaseCheck {
 
   @Override
   void end(long nanos) {
-    passed.forEach(
-        (messageState, next) -> {
-          if (!ends.isDead(messageState)) {
-            report(overtaken(messageState, next));
-          }
-        });
+    passed.forEach((messageState, next) -> {
+      if (!ends.isDead(messageState)) {
+        report(overtaken(messageState, next));
+      }
+    });
   }
 
   /** Whether a lease was granted before the next one, and had expired when that was handed out. */

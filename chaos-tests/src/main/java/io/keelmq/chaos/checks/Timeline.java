@@ -31,7 +31,7 @@ public final class Timeline {
     this.wallMillisAtZero = wallMillisAtZero;
     var merged = new ArrayList<Span>();
     for (Span span : pauses.stream().sorted(Comparator.comparingLong(Span::fromNanos)).toList()) {
-      Span last = merged.isEmpty() ? null : merged.get(merged.size() - 1);
+      Span last = merged.isEmpty() ? null : merged.getLast();
       if (last != null && span.fromNanos() <= last.toNanos()) {
         merged.set(
             merged.size() - 1,

@@ -21,13 +21,12 @@ public final class DiskFigures {
 
   public List<Json> json() {
     return millisOf.entrySet().stream()
-        .map(
-            figure ->
-                new Json()
-                    .put("figure", figure.getKey())
-                    .put("median_ms", Pauses.quantile(figure.getValue(), 0.5))
-                    .put("longest_ms", Pauses.quantile(figure.getValue(), 1))
-                    .putNumbers("ms", figure.getValue()))
+        .map(figure ->
+            new Json()
+                .put("figure", figure.getKey())
+                .put("median_ms", Pauses.quantile(figure.getValue(), 0.5))
+                .put("longest_ms", Pauses.quantile(figure.getValue(), 1))
+                .putNumbers("ms", figure.getValue()))
         .toList();
   }
 }

@@ -90,12 +90,11 @@ final class BitFlips {
     // If its rows prove the entry durable, the replica is rebuilt instead.
     faults.awaitVoter(damaged);
     return entry.stream()
-        .mapToObj(
-            index ->
-                new Json()
-                    .put("entry", index)
-                    .put("node", damaged.id())
-                    .put("starts", order.toString()))
+        .mapToObj(index ->
+            new Json()
+                .put("entry", index)
+                .put("node", damaged.id())
+                .put("starts", order.toString()))
         .findAny();
   }
 

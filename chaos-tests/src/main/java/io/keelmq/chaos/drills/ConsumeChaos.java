@@ -38,17 +38,16 @@ final class ConsumeChaos {
     var options = drill.cluster();
     ChaosResult result =
         new ChaosRun(options, plan)
-            .runWithClients(
-                (faults, clients) -> {
-                  var nemesis = new Nemesis(faults, clients.consumers());
-                  // Starts here, because the start of the processes does not count as time with
-                  // faults.
-                  long endNanos =
-                      System.nanoTime() + Duration.ofSeconds((long) (minutes * 60)).toNanos();
-                  while (System.nanoTime() - endNanos < 0) {
-                    nemesis.strike();
-                  }
-                });
+            .runWithClients((faults, clients) -> {
+              var nemesis = new Nemesis(faults, clients.consumers());
+              // Starts here, because the start of the processes does not count as time with
+              // faults.
+              long endNanos =
+                  System.nanoTime() + Duration.ofSeconds((long) (minutes * 60)).toNanos();
+              while (System.nanoTime() - endNanos < 0) {
+                nemesis.strike();
+              }
+            });
     drill.print(result, options.dir());
     return drill.part(result);
   }

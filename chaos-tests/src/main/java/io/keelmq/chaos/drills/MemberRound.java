@@ -167,14 +167,13 @@ final class MemberRound {
                   .replicaStatus(cluster.leader().client().toString())
                   .filter(status -> status.getRole() == ReplicaRole.LEADER);
           found.clear();
-          leader.ifPresent(
-              status -> {
-                found.add(address(status.getPeerId()));
-                status.getPeersList().stream()
-                    .map(PeerProgress::getPeerId)
-                    .map(MemberRound::address)
-                    .forEach(found::add);
-              });
+          leader.ifPresent(status -> {
+            found.add(address(status.getPeerId()));
+            status.getPeersList().stream()
+                .map(PeerProgress::getPeerId)
+                .map(MemberRound::address)
+                .forEach(found::add);
+          });
           return found.size() > 1;
         });
 

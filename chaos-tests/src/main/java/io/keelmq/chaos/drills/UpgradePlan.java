@@ -70,12 +70,11 @@ record UpgradePlan(List<Move> moves) {
     brokers.put(Side.OLD, new ArrayList<>());
     brokers.put(Side.NEW, new ArrayList<>());
     after(count)
-        .forEach(
-            (node, side) -> {
-              if (node.isBroker()) {
-                brokers.get(side).add(node);
-              }
-            });
+        .forEach((node, side) -> {
+          if (node.isBroker()) {
+            brokers.get(side).add(node);
+          }
+        });
     // A map of nodes has no stable order, and random choices from these lists must depend on the
     // seed only.
     brokers.values().forEach(list -> list.sort((a, b) -> a.id().compareTo(b.id())));

@@ -65,16 +65,15 @@ final class UpgradeRounds {
     var growth = new Growth(old.distribution());
     ChaosResult result =
         new ChaosRun(options, plan)
-            .run(
-                faults -> {
-                  var moves = UpgradePlan.draw(faults.cluster().nodes(), plan.seed().random(1));
-                  Runnable upgrade = () -> round.run(faults, moves);
-                  if (grow) {
-                    growth.run(faults, upgrade);
-                  } else {
-                    upgrade.run();
-                  }
-                });
+            .run(faults -> {
+              var moves = UpgradePlan.draw(faults.cluster().nodes(), plan.seed().random(1));
+              Runnable upgrade = () -> round.run(faults, moves);
+              if (grow) {
+                growth.run(faults, upgrade);
+              } else {
+                upgrade.run();
+              }
+            });
     figures.accept(round.json().put("growth", growth.json()).put("clients", result.json(1)));
     return result;
   }

@@ -79,11 +79,10 @@ public enum Fault {
         .filter(fault -> fault.label().equals(name))
         .findAny()
         .map(List::of)
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "--faults %s: expected mixed or one of %s"
-                        .formatted(name, Arrays.stream(values()).map(Fault::label).toList())));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "--faults %s: expected mixed or one of %s"
+                    .formatted(name, Arrays.stream(values()).map(Fault::label).toList())));
   }
 
   /** Whether the fault has a cluster, a load and checks of its own. The others share one run. */

@@ -140,11 +140,10 @@ public final class ReplicaAccess extends ReplicaConnection {
           event
               .getOpened()
               .getQueuesList()
-              .forEach(
-                  queue -> {
-                    ends.put(queue.getQueue(), queue.getEndOffset());
-                    next.put(queue.getQueue(), queue.getStartOffset());
-                  });
+              .forEach(queue -> {
+                ends.put(queue.getQueue(), queue.getEndOffset());
+                next.put(queue.getQueue(), queue.getStartOffset());
+              });
         } else if (event.hasBatch()) {
           ReadBatch batch = event.getBatch();
           unpack(batch, to);
@@ -158,14 +157,13 @@ public final class ReplicaAccess extends ReplicaConnection {
       call.detach(before);
       call.cancel(null);
     }
-    ends.forEach(
-        (queue, end) -> {
-          if (next.getOrDefault(queue, 0L) < end) {
-            throw new IllegalStateException(
-                "replica %s: the stream ended at offset %d of queue %d, expected %d"
-                    .formatted(node, next.getOrDefault(queue, 0L), queue, end));
-          }
-        });
+    ends.forEach((queue, end) -> {
+      if (next.getOrDefault(queue, 0L) < end) {
+        throw new IllegalStateException(
+            "replica %s: the stream ended at offset %d of queue %d, expected %d"
+                .formatted(node, next.getOrDefault(queue, 0L), queue, end));
+      }
+    });
     return ends;
   }
 

@@ -1,6 +1,7 @@
 package io.keelmq.chaos.golden;
 
 import com.google.common.base.CaseFormat;
+import com.google.errorprone.annotations.FormatMethod;
 import io.keelmq.broker.replica.RaftReplica;
 import io.keelmq.broker.state.codec.LogEntryBytes;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
@@ -87,9 +88,8 @@ final class GoldenManifest {
       }
       topic
           .growths()
-          .forEach(
-              growth ->
-                  line("  grew from %d heads at %d", growth.headsBefore(), growth.timeMillis()));
+          .forEach(growth ->
+              line("  grew from %d heads at %d", growth.headsBefore(), growth.timeMillis()));
       if (state.isRetryTopic(topic)) {
         line("  retries of a consumer group");
       }
@@ -182,29 +182,27 @@ final class GoldenManifest {
   private void retry(StoredRun run) {
     run.source()
         .filter(source -> source.reconsumeTimes() > 0)
-        .ifPresent(
-            source ->
-                line(
-                    "      sent back %d times from %d %d %d skip %d",
-                    source.reconsumeTimes(),
-                    source.topicId(),
-                    source.queue(),
-                    source.offset(),
-                    run.skip()));
+        .ifPresent(source ->
+            line(
+                "      sent back %d times from %d %d %d skip %d",
+                source.reconsumeTimes(),
+                source.topicId(),
+                source.queue(),
+                source.offset(),
+                run.skip()));
   }
 
   private void lock(ConsumerGroup group, Topic topic, int queue) {
     state
         .lock(group.name(), topic.name(), queue)
-        .ifPresent(
-            lock ->
-                line(
-                    "  %s queue %d locked by %s at %s until %d",
-                    topic.name(),
-                    queue,
-                    lock.owner().clientId(),
-                    lock.owner().address(),
-                    lock.deadlineMillis()));
+        .ifPresent(lock ->
+            line(
+                "  %s queue %d locked by %s at %s until %d",
+                topic.name(),
+                queue,
+                lock.owner().clientId(),
+                lock.owner().address(),
+                lock.deadlineMillis()));
   }
 
   private void spread(Topic topic, Spread spread) {
@@ -220,10 +218,9 @@ final class GoldenManifest {
       state
           .outboxAfter(0, 0)
           .filter(due -> due.topicId() == topic.id())
-          .ifPresent(
-              due ->
-                  due.runs()
-                      .forEach(run -> line("  outbox of queue %d has %s", due.queue(), run.id())));
+          .ifPresent(due ->
+              due.runs()
+                  .forEach(run -> line("  outbox of queue %d has %s", due.queue(), run.id())));
     }
     for (var id : state.messageIds(topic.id(), Optional.empty(), MOST).ids()) {
       line(
@@ -335,9 +332,8 @@ final class GoldenManifest {
     var at = new Subscription(topic.id(), group.id(), queue);
     state
         .awaitedMessageGroups(at, cursor.get().generation())
-        .ifPresent(
-            hashes ->
-                line("    earlier queues %s", hashes.isEmpty() ? "consumed" : "have " + hashes));
+        .ifPresent(hashes ->
+            line("    earlier queues %s", hashes.isEmpty() ? "consumed" : "have " + hashes));
     if (state.isStartUndecided(at)) {
       line("    start undecided");
     }
@@ -456,6 +452,7 @@ final class GoldenManifest {
     line("digest of all %016x", state.applied().digest());
   }
 
+  @FormatMethod
   private void line(String format, Object... values) {
     lines.add(String.format(Locale.ROOT, format, values));
   }

@@ -172,11 +172,10 @@ public final class LiveRounds {
     if (network.isEmpty()) {
       return new PortPlan.Free(options.seed().random());
     }
-    return new PortPlan.Namespaces(
-        node ->
-            options.hostNames() && BROKERS.contains(node)
-                ? Network.name(node)
-                : network.get().address(node));
+    return new PortPlan.Namespaces(node ->
+        options.hostNames() && BROKERS.contains(node)
+            ? Network.name(node)
+            : network.get().address(node));
   }
 
   private void injectAll() {
@@ -210,10 +209,9 @@ public final class LiveRounds {
     Node victim = victim(fault, turn);
     int number = ++injected;
     SdkLoad load = programs.load();
-    progress.status(
-        () ->
-            "fault %d, %s: %d sent, %d failed"
-                .formatted(number, fault.label(), programs.oks(), load.sum(SdkVerdict::failed)));
+    progress.status(() ->
+        "fault %d, %s: %d sent, %d failed"
+            .formatted(number, fault.label(), programs.oks(), load.sum(SdkVerdict::failed)));
     if (fault.hitsLeader()) {
       makeLeader(victim);
     } else if (fault.hitsFollower() && leader().leader().equals(victim.id())) {

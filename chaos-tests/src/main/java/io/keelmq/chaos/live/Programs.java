@@ -214,7 +214,7 @@ final class Programs implements Clients<Part> {
   private void check(Faults faults, Json figures) {
     attempt(faults, load::stopSending);
     if (faults.problems().isEmpty()) {
-      long healedMillis = episodes.get(episodes.size() - 1).healedMillis();
+      long healedMillis = episodes.getLast().healedMillis();
       long dueMillis = clock.millis() + LAST_DELAY.toMillis();
       for (String client : names()) {
         Duration within = SdkLoad.isRemoting(client) ? REMOTING_SETTLED_WITHIN : SETTLED_WITHIN;

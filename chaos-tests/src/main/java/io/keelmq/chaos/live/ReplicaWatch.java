@@ -89,9 +89,8 @@ final class ReplicaWatch implements AutoCloseable {
   boolean awaitAllFollow(Duration deadline) {
     long sinceMillis = clock.millis();
     var committed = new ConcurrentHashMap<String, Long>();
-    answers.forEach(
-        (replica, answer) ->
-            committed.merge(replica.group(), answer.status().getCommittedIndex(), Math::max));
+    answers.forEach((replica, answer) ->
+        committed.merge(replica.group(), answer.status().getCommittedIndex(), Math::max));
     List<Replica> all =
         brokers.stream()
             .flatMap(broker -> groups.stream().map(group -> new Replica(broker.id(), group)))
@@ -117,9 +116,8 @@ final class ReplicaWatch implements AutoCloseable {
     return status.getReady()
         && status.getAppliedIndex() >= index
         && latest(replica.group())
-            .filter(
-                last ->
-                    last.term() == status.getTerm() && last.leader().equals(status.getLeaderNode()))
+            .filter(last ->
+                last.term() == status.getTerm() && last.leader().equals(status.getLeaderNode()))
             .isPresent();
   }
 

@@ -196,14 +196,13 @@ public final class PowerRounds {
     var random = new Seed(faults.draw(0, Integer.MAX_VALUE)).random();
     for (Node victim : victims) {
       TornTail.of(disks.replica(victim).resolve("log"))
-          .ifPresent(
-              tail -> {
-                tears.add(victim.id() + " " + tail.tear(random));
-                String flaw = tail.flaw();
-                if (!flaw.isEmpty()) {
-                  faults.problem("VOID: " + flaw);
-                }
-              });
+          .ifPresent(tail -> {
+            tears.add(victim.id() + " " + tail.tear(random));
+            String flaw = tail.flaw();
+            if (!flaw.isEmpty()) {
+              faults.problem("VOID: " + flaw);
+            }
+          });
     }
     return tears;
   }

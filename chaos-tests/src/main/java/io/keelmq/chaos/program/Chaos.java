@@ -149,25 +149,23 @@ public final class Chaos implements Callable<Integer> {
   private List<Fault> possibleFaults() {
     if (options.needsNetwork()) {
       obstacle(Needs.NETWORK)
-          .ifPresent(
-              error -> {
-                throw new ClusterFailure(
-                    ClusterFailure.Kind.PRECONDITION,
-                    "--haproxy and --keepalived need that program, and %s (%s)"
-                        .formatted(Needs.NETWORK.text(), error));
-              });
+          .ifPresent(error -> {
+            throw new ClusterFailure(
+                ClusterFailure.Kind.PRECONDITION,
+                "--haproxy and --keepalived need that program, and %s (%s)"
+                    .formatted(Needs.NETWORK.text(), error));
+          });
     }
     var possible = new ArrayList<>(options.faults());
     for (Needs needs : Needs.values()) {
       List<Fault> needing = possible.stream().filter(fault -> fault.needs() == needs).toList();
       if (!needing.isEmpty()) {
         obstacle(needs)
-            .ifPresent(
-                error -> {
-                  possible.removeAll(needing);
-                  String names = String.join(", ", needing.stream().map(Fault::label).toList());
-                  skipped.add("%s. Needed: %s (%s)".formatted(names, needs.text(), error));
-                });
+            .ifPresent(error -> {
+              possible.removeAll(needing);
+              String names = String.join(", ", needing.stream().map(Fault::label).toList());
+              skipped.add("%s. Needed: %s (%s)".formatted(names, needs.text(), error));
+            });
       }
     }
     if (possible.isEmpty()) {
@@ -183,11 +181,10 @@ public final class Chaos implements Callable<Integer> {
       case NETWORK ->
           Sandbox.obstacle()
               .or(() -> options.hasHaproxy() ? fails("haproxy -v") : Optional.empty())
-              .or(
-                  () ->
-                      options.holdsStableAddress()
-                          ? fails("keepalived --version && curl --version")
-                          : Optional.empty());
+              .or(() ->
+                  options.holdsStableAddress()
+                      ? fails("keepalived --version && curl --version")
+                      : Optional.empty());
       case LOOP_DEVICES ->
           fails("unshare --mount true && losetup --find && mkfs.ext4 -V && python3 -V");
       case MOUNTS -> fails("unshare --mount true");

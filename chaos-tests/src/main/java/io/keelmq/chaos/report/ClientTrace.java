@@ -109,43 +109,38 @@ public final class ClientTrace {
     var acknowledged = new HashMap<String, Long>();
     var delivered = new HashMap<String, Long>();
     var read = new HashMap<String, Map<String, Long>>();
-    history.replay(
-        event -> {
-          if (event instanceof Call call && call.isSend() && !call.isOk()) {
-            failures.add(call);
-          } else if (event instanceof Call call && call.isSend()) {
-            long endMillis = call.endedMillis();
-            sends.add(endMillis);
-            if (isUndelayed(call.key())) {
-              acknowledged.put(call.key(), endMillis);
-              times.get(isOrdered(call.key()) ? Lane.ORDERED_SENDS : Lane.SENDS).add(endMillis);
-            }
-          } else if (event instanceof Got got && isUndelayed(got.key())) {
-            delivered.putIfAbsent(got.key(), got.atMillis());
-            times
-                .get(isOrdered(got.key()) ? Lane.ORDERED_DELIVERIES : Lane.DELIVERIES)
-                .add(got.atMillis());
-          } else if (event instanceof Event.Printed other && other.line().startsWith("read\t")) {
-            String[] words = other.line().split("\t", -1);
-            read.computeIfAbsent(words[1], first -> new HashMap<>())
-                .putIfAbsent(words[2], Long.parseLong(words[3]));
-          }
-        });
-    acknowledged.forEach(
-        (key, millis) ->
-            (isOrdered(key) ? orderedWaits : waits)
-                .add(new Pause(millis, delivered.getOrDefault(key, millis))));
-    read.forEach(
-        (reader, arrivals) ->
-            waitsOfReaders.put(
-                reader,
-                acknowledged.entrySet().stream()
-                    .map(
-                        sent ->
-                            new Pause(
-                                sent.getValue(),
-                                arrivals.getOrDefault(sent.getKey(), sent.getValue())))
-                    .toList()));
+    history.replay(event -> {
+      if (event instanceof Call call && call.isSend() && !call.isOk()) {
+        failures.add(call);
+      } else if (event instanceof Call call && call.isSend()) {
+        long endMillis = call.endedMillis();
+        sends.add(endMillis);
+        if (isUndelayed(call.key())) {
+          acknowledged.put(call.key(), endMillis);
+          times.get(isOrdered(call.key()) ? Lane.ORDERED_SENDS : Lane.SENDS).add(endMillis);
+        }
+      } else if (event instanceof Got got && isUndelayed(got.key())) {
+        delivered.putIfAbsent(got.key(), got.atMillis());
+        times
+            .get(isOrdered(got.key()) ? Lane.ORDERED_DELIVERIES : Lane.DELIVERIES)
+            .add(got.atMillis());
+      } else if (event instanceof Event.Printed other && other.line().startsWith("read\t")) {
+        String[] words = other.line().split("\t", -1);
+        read.computeIfAbsent(words[1], first -> new HashMap<>())
+            .putIfAbsent(words[2], Long.parseLong(words[3]));
+      }
+    });
+    acknowledged.forEach((key, millis) ->
+        (isOrdered(key) ? orderedWaits : waits)
+            .add(new Pause(millis, delivered.getOrDefault(key, millis))));
+    read.forEach((reader, arrivals) ->
+        waitsOfReaders.put(
+            reader,
+            acknowledged.entrySet().stream()
+                .map(sent ->
+                    new Pause(
+                        sent.getValue(), arrivals.getOrDefault(sent.getKey(), sent.getValue())))
+                .toList()));
     times.values().forEach(lane -> lane.sort(null));
   }
 

@@ -37,9 +37,8 @@ final class HtmlPage {
     for (Part part : report.parts()) {
       page.append(tag("h2", part.name()));
       part.firstProblems()
-          .forEach(
-              problem ->
-                  page.append("<p class=\"failed\">").append(escape(problem)).append("</p>\n"));
+          .forEach(problem ->
+              page.append("<p class=\"failed\">").append(escape(problem)).append("</p>\n"));
       part.runTrace().ifPresent(runTrace -> page.append(new TimeLine(runTrace).html()));
       part.tables().forEach(table -> append(page, table));
       String figures =

@@ -29,7 +29,7 @@ public final class Progress implements AutoCloseable {
 
   public void start() {
     int seconds = terminal ? 1 : LOG_SECONDS;
-    var unused =
+    var _ =
         timer.scheduleAtFixedRate(
             () -> print(status.get(), !terminal), seconds, seconds, TimeUnit.SECONDS);
   }

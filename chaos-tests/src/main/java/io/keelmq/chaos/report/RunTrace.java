@@ -121,13 +121,12 @@ public record RunTrace(
             "elections",
             elections.stream()
                 .filter(election -> election.atMillis() > beganMillis)
-                .map(
-                    election ->
-                        new Json()
-                            .put("at_ms", election.atMillis() - beganMillis)
-                            .put("group", election.group())
-                            .put("term", election.term())
-                            .put("leader", election.leader()))
+                .map(election ->
+                    new Json()
+                        .put("at_ms", election.atMillis() - beganMillis)
+                        .put("group", election.group())
+                        .put("term", election.term())
+                        .put("leader", election.leader()))
                 .toList());
   }
 
@@ -173,10 +172,9 @@ public record RunTrace(
 
   private List<List<String>> readerRows(Fault fault, String client, List<Episode> all) {
     var worst = new TreeMap<String, Long>();
-    all.forEach(
-        episode ->
-            slowestReads(client, episode)
-                .forEach((reader, millis) -> worst.merge(reader, millis, Math::max)));
+    all.forEach(episode ->
+        slowestReads(client, episode)
+            .forEach((reader, millis) -> worst.merge(reader, millis, Math::max)));
     return worst.entrySet().stream()
         .map(it -> List.of(fault.label(), client, it.getKey(), FigureTable.seconds(it.getValue())))
         .toList();

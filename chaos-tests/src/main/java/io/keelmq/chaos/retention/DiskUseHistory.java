@@ -61,39 +61,37 @@ final class DiskUseHistory {
     if (samples.isEmpty()) {
       problems.add("VOID: no disk was checked");
     }
-    samples.forEach(
-        (node, all) -> {
-          boolean followed =
-              warm(all).stream()
-                  .anyMatch(s -> s.use().folderBytes() <= MOST_OF_WRITTEN * s.writtenBytes());
-          if (!followed) {
-            Sample last = last(all);
-            problems.add(
-                "BROKEN: %s never freed disk space: at the end it has %d bytes of %d written ones, of which %d are live; expected at most %.0f %% at some time"
-                    .formatted(
-                        node,
-                        last.use().folderBytes(),
-                        last.writtenBytes(),
-                        last.liveBytes(),
-                        MOST_OF_WRITTEN * 100));
-          }
-        });
+    samples.forEach((node, all) -> {
+      boolean followed =
+          warm(all).stream()
+              .anyMatch(s -> s.use().folderBytes() <= MOST_OF_WRITTEN * s.writtenBytes());
+      if (!followed) {
+        Sample last = last(all);
+        problems.add(
+            "BROKEN: %s never freed disk space: at the end it has %d bytes of %d written ones, of which %d are live; expected at most %.0f %% at some time"
+                .formatted(
+                    node,
+                    last.use().folderBytes(),
+                    last.writtenBytes(),
+                    last.liveBytes(),
+                    MOST_OF_WRITTEN * 100));
+      }
+    });
     return problems;
   }
 
   /** For each replica, the log's bytes per live byte at the end and at most, and some samples. */
   Json json() {
     var json = new Json();
-    samples.forEach(
-        (node, all) -> {
-          Sample last = last(all);
-          json.put(
-              node,
-              last.into(
-                  new Json()
-                      .put("log_to_live_in_the_end", last.ratio())
-                      .put("log_to_live_at_most", most(all))));
-        });
+    samples.forEach((node, all) -> {
+      Sample last = last(all);
+      json.put(
+          node,
+          last.into(
+              new Json()
+                  .put("log_to_live_in_the_end", last.ratio())
+                  .put("log_to_live_at_most", most(all))));
+    });
     return json;
   }
 
@@ -118,6 +116,6 @@ final class DiskUseHistory {
   }
 
   private static Sample last(List<Sample> all) {
-    return all.get(all.size() - 1);
+    return all.getLast();
   }
 }

@@ -98,16 +98,15 @@ public final class RetentionCheck implements Consumer<MessagesTrimmed> {
 
   /** Compares the messages that the reader received with the acknowledged ones. */
   public void judgeReader() {
-    acked.forEach(
-        (place, message) -> {
-          Send got = delivered.get(place);
-          if (got == null && trimmed.stream().anyMatch(range -> wasOld(range, place, message))) {
-            trimmedUnread++;
-          } else if (!message.send().equals(got)) {
-            kept.report(
-                "the reader, at %s: expected %s, found %s".formatted(place, message.send(), got));
-          }
-        });
+    acked.forEach((place, message) -> {
+      Send got = delivered.get(place);
+      if (got == null && trimmed.stream().anyMatch(range -> wasOld(range, place, message))) {
+        trimmedUnread++;
+      } else if (!message.send().equals(got)) {
+        kept.report(
+            "the reader, at %s: expected %s, found %s".formatted(place, message.send(), got));
+      }
+    });
   }
 
   private boolean wasOld(Range range, Place place, Acked message) {
@@ -125,16 +124,15 @@ public final class RetentionCheck implements Consumer<MessagesTrimmed> {
   public void judgeReplica(ReplicaReading reading) {
     Map<Place, Stored> there = new HashMap<>();
     reading.stored().forEach(one -> there.put(new Place(one.queue(), one.offset()), one));
-    acked.forEach(
-        (place, message) -> {
-          Stored one = there.get(place);
-          if (one == null ? isYoung(message, reading.readNanos()) : !isIt(one, message.send())) {
-            kept.report(
-                "replica %s, at %s: expected %s, found %s"
-                    .formatted(reading.replica(), place, message.send(), one));
-          }
-          readOfReplicas += one == null ? 0 : 1;
-        });
+    acked.forEach((place, message) -> {
+      Stored one = there.get(place);
+      if (one == null ? isYoung(message, reading.readNanos()) : !isIt(one, message.send())) {
+        kept.report(
+            "replica %s, at %s: expected %s, found %s"
+                .formatted(reading.replica(), place, message.send(), one));
+      }
+      readOfReplicas += one == null ? 0 : 1;
+    });
   }
 
   private static boolean isIt(Stored one, Send send) {

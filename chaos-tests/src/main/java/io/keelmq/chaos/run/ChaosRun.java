@@ -60,28 +60,24 @@ public final class ChaosRun {
   /** A run under any clients. */
   public static <R> R run(Stage stage, Seed seed, Clients<R> clients, ChaosPlan.Scenario scenario) {
     var result = new AtomicReference<R>();
-    stage.host(
-        cluster -> {
-          try (var client = KeelClient.connect(cluster.endpoints());
-              clients) {
-            clients.start(cluster, client);
-            var faults = new Faults(cluster, client, clients::oks, seed);
-            try {
-              scenario.inject(faults);
-            } catch (IllegalStateException
-                | UncheckedIOException
-                | ClusterFailure
-                | KeelException e) {
-              // No progress is a finding: the history until then is checked too.
-              faults.problem("VOID: " + e.getMessage());
-            }
-            faults.heal(cluster.nodes());
-            result.set(clients.judge(faults));
-            return faults.problems().isEmpty();
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        });
+    stage.host(cluster -> {
+      try (var client = KeelClient.connect(cluster.endpoints());
+          clients) {
+        clients.start(cluster, client);
+        var faults = new Faults(cluster, client, clients::oks, seed);
+        try {
+          scenario.inject(faults);
+        } catch (IllegalStateException | UncheckedIOException | ClusterFailure | KeelException e) {
+          // No progress is a finding: the history until then is checked too.
+          faults.problem("VOID: " + e.getMessage());
+        }
+        faults.heal(cluster.nodes());
+        result.set(clients.judge(faults));
+        return faults.problems().isEmpty();
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    });
     return result.get();
   }
 

@@ -150,10 +150,9 @@ final class LeaseGroups {
       var queues = client.admin().describeConsumerGroup(groupPlan.group()).getQueuesList();
       return queues.size() == groupPlan.lane().queues()
           && queues.stream()
-              .allMatch(
-                  queue ->
-                      queue.getCursorOffset() == queue.getEndOffset()
-                          && queue.getLeased() + queue.getReady() + queue.getBlocked() == 0);
+              .allMatch(queue ->
+                  queue.getCursorOffset() == queue.getEndOffset()
+                      && queue.getLeased() + queue.getReady() + queue.getBlocked() == 0);
     } catch (KeelException e) {
       return false;
     }

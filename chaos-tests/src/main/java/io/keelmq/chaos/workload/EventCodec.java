@@ -49,19 +49,17 @@ final class EventCodec {
 
   private static void writeValue(Object value, DataOutput out)
       throws IOException, ReflectiveOperationException {
-    if (value instanceof Integer number) {
-      out.writeInt(number);
-    } else if (value instanceof Long number) {
-      out.writeLong(number);
-    } else if (value instanceof String text) {
-      out.writeUTF(text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS)));
-    } else if (value instanceof Boolean flag) {
-      out.writeBoolean(flag);
-    } else if (value instanceof Enum<?> constant) {
-      out.writeByte(List.of(value.getClass().getEnumConstants()).indexOf(constant));
-    } else {
-      for (RecordComponent component : components(value.getClass())) {
-        writeValue(component.getAccessor().invoke(value), out);
+    switch (value) {
+      case Integer number -> out.writeInt(number);
+      case Long number -> out.writeLong(number);
+      case String text -> out.writeUTF(text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS)));
+      case Boolean flag -> out.writeBoolean(flag);
+      case Enum<?> constant ->
+          out.writeByte(List.of(value.getClass().getEnumConstants()).indexOf(constant));
+      default -> {
+        for (RecordComponent component : components(value.getClass())) {
+          writeValue(component.getAccessor().invoke(value), out);
+        }
       }
     }
   }

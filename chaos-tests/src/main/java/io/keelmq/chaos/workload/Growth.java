@@ -95,11 +95,10 @@ public final class Growth {
         .consumer()
         .group(SPREAD)
         .topic(SPREAD)
-        .listener(
-            message -> {
-              consumed.add(Integer.valueOf(message.bodyText()));
-              return Verdict.ACK;
-            })
+        .listener(message -> {
+          consumed.add(Integer.valueOf(message.bodyText()));
+          return Verdict.ACK;
+        })
         .open();
   }
 

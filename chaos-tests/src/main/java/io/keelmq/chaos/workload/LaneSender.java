@@ -124,16 +124,16 @@ final class LaneSender {
     var message =
         OutgoingMessage.builder(lane.topic()).body(new Payload(number, key, seq).encode(bytes));
     long dueMillis = 0;
-    if (lane.type() == TopicType.FIFO) {
-      message.messageGroup("k" + key);
-    } else if (lane.type() == TopicType.NORMAL) {
-      message.key("p" + number + "-k" + key);
-    } else if (lane.type() == TopicType.DELAY) {
-      int delayMillis = MIN_DELAY_MILLIS + random.nextInt(MAX_DELAY_MILLIS - MIN_DELAY_MILLIS + 1);
-      dueMillis = Instant.now().toEpochMilli() + delayMillis;
-      message.deliverAt(Instant.ofEpochMilli(dueMillis));
-    } else {
-      message.firstCheck(FIRST_CHECK);
+    switch (lane.type()) {
+      case FIFO -> message.messageGroup("k" + key);
+      case NORMAL -> message.key("p" + number + "-k" + key);
+      case DELAY -> {
+        int delayMillis =
+            MIN_DELAY_MILLIS + random.nextInt(MAX_DELAY_MILLIS - MIN_DELAY_MILLIS + 1);
+        dueMillis = Instant.now().toEpochMilli() + delayMillis;
+        message.deliverAt(Instant.ofEpochMilli(dueMillis));
+      }
+      default -> message.firstCheck(FIRST_CHECK);
     }
     history.add(now -> new Event.Invoke(number, key, seq, now));
     if (lane.isPending()) {
@@ -150,14 +150,13 @@ final class LaneSender {
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);
     }
-    answer.whenComplete(
-        (receipt, failure) -> {
-          settle(seq, receipt, failure);
-          if (failure == null && receipt.isHeld()) {
-            decideLater(producer, seq, receipt, chance, delay);
-          }
-          inFlight.release();
-        });
+    answer.whenComplete((receipt, failure) -> {
+      settle(seq, receipt, failure);
+      if (failure == null && receipt.isHeld()) {
+        decideLater(producer, seq, receipt, chance, delay);
+      }
+      inFlight.release();
+    });
   }
 
   private void settle(long seq, Receipt receipt, Throwable failure) {
@@ -210,18 +209,17 @@ final class LaneSender {
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);
     }
-    answer.whenComplete(
-        (nothing, failure) -> {
-          var outcome =
-              failure == null ? Outcome.OK : isDefinite(failure) ? Outcome.FAIL : Outcome.UNKNOWN;
-          history.add(now -> new Event.Decided(number, seq, decision, outcome, now));
-          if (decision == Decision.COMMIT && outcome == Outcome.OK) {
-            counts.owed.incrementAndGet();
-          } else if (decision == Decision.RECALL && outcome != Outcome.FAIL) {
-            counts.owed.decrementAndGet();
-          }
-          counts.open.decrementAndGet();
-        });
+    answer.whenComplete((nothing, failure) -> {
+      var outcome =
+          failure == null ? Outcome.OK : isDefinite(failure) ? Outcome.FAIL : Outcome.UNKNOWN;
+      history.add(now -> new Event.Decided(number, seq, decision, outcome, now));
+      if (decision == Decision.COMMIT && outcome == Outcome.OK) {
+        counts.owed.incrementAndGet();
+      } else if (decision == Decision.RECALL && outcome != Outcome.FAIL) {
+        counts.owed.decrementAndGet();
+      }
+      counts.open.decrementAndGet();
+    });
   }
 
   /**

@@ -103,13 +103,10 @@ public final class PauseSpans {
   /** The time of the slowest response that no fault explains, 0 if none was slow. */
   public long slowestWithoutFaultNanos() {
     return slow.stream()
-        .filter(
-            span ->
-                ofFaults.stream()
-                    .noneMatch(
-                        fault ->
-                            span.fromNanos() < fault.toNanos()
-                                && fault.fromNanos() < span.toNanos()))
+        .filter(span ->
+            ofFaults.stream()
+                .noneMatch(fault ->
+                    span.fromNanos() < fault.toNanos() && fault.fromNanos() < span.toNanos()))
         .mapToLong(span -> span.toNanos() - span.fromNanos())
         .max()
         .orElse(0);
@@ -117,7 +114,7 @@ public final class PauseSpans {
 
   private void answered(long invoked, long now) {
     if (now - invoked >= SLOW_NANOS) {
-      Span last = slow.isEmpty() ? null : slow.get(slow.size() - 1);
+      Span last = slow.isEmpty() ? null : slow.getLast();
       // Responses come in the order of the history, so those of one pause are merged into one span.
       if (last != null && invoked <= last.toNanos()) {
         slow.set(slow.size() - 1, new Span(Math.min(last.fromNanos(), invoked), now));

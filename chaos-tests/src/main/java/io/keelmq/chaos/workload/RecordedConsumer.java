@@ -122,20 +122,19 @@ final class RecordedConsumer implements AutoCloseable {
     // An unknown body is recorded with producer -1, which never sends anything.
     Payload payload = Payload.decode(message.bodyBytes()).orElse(new Payload(-1, 0, 0));
     var delivery = Delivery.of(message, groupPlan.lane());
-    history.add(
-        now ->
-            new Event.Took(
-                number,
-                groupPlan.number(),
-                delivery.queue(),
-                message.offset(),
-                delivery.lease(),
-                message.attempt(),
-                message.deadline().toEpochMilli(),
-                payload.producer(),
-                payload.key(),
-                payload.seq(),
-                now));
+    history.add(now ->
+        new Event.Took(
+            number,
+            groupPlan.number(),
+            delivery.queue(),
+            message.offset(),
+            delivery.lease(),
+            message.attempt(),
+            message.deadline().toEpochMilli(),
+            payload.producer(),
+            payload.key(),
+            payload.seq(),
+            now));
     if (payload.seq() % POISON_EVERY == POISON_EVERY - 1) {
       nack(delivery, 50);
     } else if (draining) {
@@ -184,32 +183,29 @@ final class RecordedConsumer implements AutoCloseable {
   private void settle(
       Delivery delivery, Settling how, long millis, Supplier<CompletableFuture<Void>> decision) {
     long offset = delivery.message().offset();
-    history.add(
-        now ->
-            new Event.Settles(
-                number,
-                groupPlan.number(),
-                delivery.queue(),
-                offset,
-                delivery.lease(),
-                how,
-                millis,
-                now));
+    history.add(now ->
+        new Event.Settles(
+            number,
+            groupPlan.number(),
+            delivery.queue(),
+            offset,
+            delivery.lease(),
+            how,
+            millis,
+            now));
     decision
         .get()
-        .whenComplete(
-            (nothing, failure) ->
-                history.add(
-                    now ->
-                        new Event.Settled(
-                            number,
-                            groupPlan.number(),
-                            delivery.queue(),
-                            offset,
-                            delivery.lease(),
-                            how,
-                            outcome(failure),
-                            now)));
+        .whenComplete((nothing, failure) ->
+            history.add(now ->
+                new Event.Settled(
+                    number,
+                    groupPlan.number(),
+                    delivery.queue(),
+                    offset,
+                    delivery.lease(),
+                    how,
+                    outcome(failure),
+                    now)));
   }
 
   /** FAIL only if the error guarantees that nothing was decided; any other error is UNKNOWN. */

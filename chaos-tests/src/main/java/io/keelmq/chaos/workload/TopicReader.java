@@ -56,15 +56,14 @@ final class TopicReader {
   private void record(ReadMessage message) {
     // An unknown body is recorded with producer -1, which never sends anything.
     Payload payload = Payload.decode(message.bodyBytes()).orElse(new Payload(-1, 0, 0));
-    history.add(
-        now ->
-            new Event.Delivered(
-                payload.producer(),
-                payload.key(),
-                payload.seq(),
-                queues.applyAsInt(message.queue()),
-                message.offset(),
-                now));
+    history.add(now ->
+        new Event.Delivered(
+            payload.producer(),
+            payload.key(),
+            payload.seq(),
+            queues.applyAsInt(message.queue()),
+            message.offset(),
+            now));
     delivered.incrementAndGet();
   }
 }

@@ -88,16 +88,15 @@ public final class Workload implements AutoCloseable {
   /** A sentence for each reader that has not received everything that it must receive. */
   public List<String> unread() {
     var unread = new ArrayList<String>();
-    readers.forEach(
-        (lane, reader) -> {
-          long owed = counts.get(lane).owed.get();
-          long open = counts.get(lane).open.get();
-          if (reader.delivered() < owed) {
-            unread.add(
-                "the reader got %d messages of at least %d from %s, with %d decisions open"
-                    .formatted(reader.delivered(), owed, lane.topic(), open));
-          }
-        });
+    readers.forEach((lane, reader) -> {
+      long owed = counts.get(lane).owed.get();
+      long open = counts.get(lane).open.get();
+      if (reader.delivered() < owed) {
+        unread.add(
+            "the reader got %d messages of at least %d from %s, with %d decisions open"
+                .formatted(reader.delivered(), owed, lane.topic(), open));
+      }
+    });
     return unread;
   }
 

@@ -53,13 +53,11 @@ class ConfigurationPageTest {
         new StringBuilder("\n## " + heading + "\n\n| key | default | meaning |\n|---|---|---|\n");
     keys.stream()
         .sorted(Comparator.comparing(Settings.Key::name))
-        .forEach(
-            key ->
-                table
-                    .append("| `" + key.name() + "` | ")
-                    .append(
-                        key.defaultValue().isEmpty() ? "not set" : "`" + key.defaultValue() + "`")
-                    .append(" | " + key.meaning().replace("|", "\\|") + " |\n"));
+        .forEach(key ->
+            table
+                .append("| `" + key.name() + "` | ")
+                .append(key.defaultValue().isEmpty() ? "not set" : "`" + key.defaultValue() + "`")
+                .append(" | " + key.meaning().replace("|", "\\|") + " |\n"));
     return table.toString();
   }
 }

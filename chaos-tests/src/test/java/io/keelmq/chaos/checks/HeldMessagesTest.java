@@ -227,18 +227,10 @@ class HeldMessagesTest {
     history.forEach(verdict::event);
     for (String replica : REPLICAS) {
       verdict.replicaBegins(replica);
-      log.forEach(
-          m ->
-              verdict.stored(
-                  new Stored(
-                      replica,
-                      m.queue(),
-                      m.offset(),
-                      true,
-                      m.producer(),
-                      -1,
-                      m.seq(),
-                      m.bodyHash())));
+      log.forEach(m ->
+          verdict.stored(
+              new Stored(
+                  replica, m.queue(), m.offset(), true, m.producer(), -1, m.seq(), m.bodyHash())));
       verdict.replicaEnds(replica);
       verdict.digest(replica, 100, "same");
     }

@@ -172,12 +172,9 @@ final class LeaseScript {
             new Timeline(WALL, pauses),
             0);
     events.forEach(verdict::event);
-    dead.forEach(
-        (group, offsets) ->
-            offsets.forEach(
-                offset ->
-                    verdict.dead(
-                        group, new Stored("n1", 0, 0, true, group, 0, offset, offset + 1))));
+    dead.forEach((group, offsets) ->
+        offsets.forEach(offset ->
+            verdict.dead(group, new Stored("n1", 0, 0, true, group, 0, offset, offset + 1))));
     return verdict;
   }
 

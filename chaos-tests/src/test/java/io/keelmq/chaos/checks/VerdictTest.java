@@ -170,7 +170,7 @@ class VerdictTest {
 
   @Test
   void reportsAMessageDeliveredTwice() {
-    history.add(history.get(history.size() - 1));
+    history.add(history.getLast());
 
     assertEquals(List.of("NoDuplicate"), verdict().broken());
   }

@@ -57,11 +57,10 @@ class BrokerDeathsTest {
 
     ChaosResult result =
         new ChaosRun(BrokerDeaths.cluster(dir, seed), plan)
-            .run(
-                faults -> {
-                  BrokerDeaths.awaitSnapshots(faults);
-                  outcomes.add(BrokerDeaths.run(faults, faults.cluster().node("n2"), drawn));
-                });
+            .run(faults -> {
+              BrokerDeaths.awaitSnapshots(faults);
+              outcomes.add(BrokerDeaths.run(faults, faults.cluster().node("n2"), drawn));
+            });
 
     System.out.println(result.text() + "\n" + outcomes);
     assertTrue(result.holds(), result::text);

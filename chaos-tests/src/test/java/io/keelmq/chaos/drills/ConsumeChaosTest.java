@@ -60,26 +60,25 @@ class ConsumeChaosTest {
 
     ChaosResult result =
         new ChaosRun(options, plan)
-            .runWithClients(
-                (faults, clients) -> {
-                  var nemesis = new Nemesis(faults, clients.consumers());
-                  Runnable[] each = {
-                    nemesis::killConsumers,
-                    nemesis::killLeader,
-                    nemesis::replaceConsumers,
-                    nemesis::killFollower,
-                    nemesis::killConsumers,
-                    nemesis::transferLeadership,
-                    nemesis::freezeLeader,
-                    nemesis::killLeader
-                  };
-                  int first = faults.draw(0, each.length);
-                  for (int i = 0; i < each.length; i++) {
-                    faults.awaitMoreOks(faults.draw(120, 320), PROGRESS);
-                    each[(first + i) % each.length].run();
-                  }
-                  faults.awaitMoreOks(Math.max(240, SENDS - faults.oks()), PROGRESS);
-                });
+            .runWithClients((faults, clients) -> {
+              var nemesis = new Nemesis(faults, clients.consumers());
+              Runnable[] each = {
+                nemesis::killConsumers,
+                nemesis::killLeader,
+                nemesis::replaceConsumers,
+                nemesis::killFollower,
+                nemesis::killConsumers,
+                nemesis::transferLeadership,
+                nemesis::freezeLeader,
+                nemesis::killLeader
+              };
+              int first = faults.draw(0, each.length);
+              for (int i = 0; i < each.length; i++) {
+                faults.awaitMoreOks(faults.draw(120, 320), PROGRESS);
+                each[(first + i) % each.length].run();
+              }
+              faults.awaitMoreOks(Math.max(240, SENDS - faults.oks()), PROGRESS);
+            });
 
     System.out.println(result.text());
     assertTrue(result.holds(), result::text);

@@ -54,20 +54,19 @@ class DamageRepairTest {
 
     ChaosResult result =
         new ChaosRun(cluster, plan)
-            .run(
-                faults -> {
-                  faults.awaitMoreOks(900, PROGRESS);
-                  Random random = seed.random();
-                  repairs(faults, follower(faults), How.FLIP, random, DamageKind.SEALED_SEGMENT);
-                  repairs(
-                      faults,
-                      faults.cluster().leader(),
-                      How.CUT,
-                      random,
-                      DamageKind.ACTIVE_SEGMENT,
-                      DamageKind.BOUNDS,
-                      DamageKind.SNAPSHOT_LISTING);
-                });
+            .run(faults -> {
+              faults.awaitMoreOks(900, PROGRESS);
+              Random random = seed.random();
+              repairs(faults, follower(faults), How.FLIP, random, DamageKind.SEALED_SEGMENT);
+              repairs(
+                  faults,
+                  faults.cluster().leader(),
+                  How.CUT,
+                  random,
+                  DamageKind.ACTIVE_SEGMENT,
+                  DamageKind.BOUNDS,
+                  DamageKind.SNAPSHOT_LISTING);
+            });
 
     System.out.println(result.text() + "\n" + String.join("\n", report));
     assertTrue(result.holds(), result::text);

@@ -36,15 +36,13 @@ class MemberKillsTest {
 
     ChaosResult result =
         new ChaosRun(MemberKills.cluster(dir, seed).withBrokers(5), plan)
-            .run(
-                faults -> {
-                  MemberKills.killTwo(faults);
+            .run(faults -> {
+              MemberKills.killTwo(faults);
 
-                  var outcome =
-                      new MemberRound(faults)
-                          .run(MemberChange.Kind.REPLACE, MemberRound.Victim.LEADER);
-                  assertEquals("", outcome.flaw());
-                });
+              var outcome =
+                  new MemberRound(faults).run(MemberChange.Kind.REPLACE, MemberRound.Victim.LEADER);
+              assertEquals("", outcome.flaw());
+            });
 
     System.out.println(result.text());
     assertTrue(result.holds(), result::text);

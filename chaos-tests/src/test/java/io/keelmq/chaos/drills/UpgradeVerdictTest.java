@@ -42,14 +42,13 @@ class UpgradeVerdictTest {
     faults.put("rows after entry 900: replica n3 has s", v -> v.sum("n3", 900, "s"));
     faults.put("n2 ended by itself", v -> v.flaw("n2 ended by itself"));
 
-    faults.forEach(
-        (expected, fault) -> {
-          var verdict = sound();
-          fault.accept(verdict);
-          var problems = verdict.problems();
-          assertEquals(1, problems.size(), () -> expected + ": " + problems);
-          assertTrue(problems.get(0).contains(expected), () -> expected + ": " + problems);
-        });
+    faults.forEach((expected, fault) -> {
+      var verdict = sound();
+      fault.accept(verdict);
+      var problems = verdict.problems();
+      assertEquals(1, problems.size(), () -> expected + ": " + problems);
+      assertTrue(problems.get(0).contains(expected), () -> expected + ": " + problems);
+    });
   }
 
   @Test
@@ -65,14 +64,13 @@ class UpgradeVerdictTest {
     faults.put("reached feature level 2, expected 2", v -> v.reached(2, 2));
 
     assertEquals(List.of(), soundFromLevelTwo().problems());
-    faults.forEach(
-        (expected, fault) -> {
-          var verdict = soundFromLevelTwo();
-          fault.accept(verdict);
-          var problems = verdict.problems();
-          assertEquals(1, problems.size(), () -> expected + ": " + problems);
-          assertTrue(problems.get(0).contains(expected), () -> expected + ": " + problems);
-        });
+    faults.forEach((expected, fault) -> {
+      var verdict = soundFromLevelTwo();
+      fault.accept(verdict);
+      var problems = verdict.problems();
+      assertEquals(1, problems.size(), () -> expected + ": " + problems);
+      assertTrue(problems.get(0).contains(expected), () -> expected + ": " + problems);
+    });
   }
 
   private static UpgradeVerdict soundFromLevelTwo() {

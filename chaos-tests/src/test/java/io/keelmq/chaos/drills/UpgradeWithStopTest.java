@@ -50,10 +50,9 @@ class UpgradeWithStopTest {
   void refusesARollingUpgradeAndServesAllMessagesAfterAStop(String name) throws Exception {
     var old = new Release(Distribution.at(CachedTool.folder(name)), Map.of());
     try (var scratch =
-        ScratchCluster.create(
-            options ->
-                new ClusterOptions(options.dir(), old.distribution(), options.ports())
-                    .withBrokerJvm(Distribution.QUICK_START))) {
+        ScratchCluster.create(options ->
+            new ClusterOptions(options.dir(), old.distribution(), options.ports())
+                .withBrokerJvm(Distribution.QUICK_START))) {
       LocalCluster cluster = scratch.cluster();
       cluster.start(GROUPS, WITHIN);
       Node last = cluster.brokers().get(2);

@@ -61,10 +61,9 @@ class UpgradeWithUsersTest {
     Distribution released = Distribution.at(CachedTool.folder("release"));
     RaftProperties.ensure();
     try (var scratch =
-        ScratchCluster.create(
-            options ->
-                new ClusterOptions(options.dir(), released, options.ports())
-                    .withBrokerSettings(settings))) {
+        ScratchCluster.create(options ->
+            new ClusterOptions(options.dir(), released, options.ports())
+                .withBrokerSettings(settings))) {
       LocalCluster cluster = scratch.cluster();
       SecureSetup.start(cluster, 1, WITHIN, setup.plainVariables());
       try (var client =

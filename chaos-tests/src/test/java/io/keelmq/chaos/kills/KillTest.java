@@ -97,9 +97,8 @@ class KillTest {
   private int kill(Predicate<Failpoint> selected, CrashScenario... rigs) throws IOException {
     List<Kill> kills =
         Stream.of(rigs)
-            .flatMap(
-                rig ->
-                    rig.failpoints().stream().filter(selected).map(each -> new Kill(rig, each, 1)))
+            .flatMap(rig ->
+                rig.failpoints().stream().filter(selected).map(each -> new Kill(rig, each, 1)))
             .toList();
     List<Outcome> outcomes = new Rounds(folder, AT_A_TIME).run(kills, outcome -> {});
     assertEquals(List.of(), outcomes.stream().filter(outcome -> !outcome.holds()).toList());

@@ -66,22 +66,22 @@ class ChaosOptionsTest {
       delimiter = '|',
       textBlock =
           """
-      --faults flood               | --faults flood: expected mixed or one of
-      --faults move                | needs --groups 2
-      --clients rust               | --clients rust
-      --clients none,java          | --clients none,java
-      --clients none               | need clients
-      --no-restarts                | needs --all-consumers
-      --keepalived --no-stable-address | --keepalived: expected neither
-      --haproxy                    | --haproxy: expected only the faults
-      --minutes 0                  | --minutes
-      --minutes NaN                | --minutes
-      --rounds 0                   | --rounds
-      --seconds -1                 | --seconds
-      --groups 17                  | --groups
-      --settle -1                  | --settle
-      --request-seconds 0          | --request-seconds
-      """)
+          --faults flood               | --faults flood: expected mixed or one of
+          --faults move                | needs --groups 2
+          --clients rust               | --clients rust
+          --clients none,java          | --clients none,java
+          --clients none               | need clients
+          --no-restarts                | needs --all-consumers
+          --keepalived --no-stable-address | --keepalived: expected neither
+          --haproxy                    | --haproxy: expected only the faults
+          --minutes 0                  | --minutes
+          --minutes NaN                | --minutes
+          --rounds 0                   | --rounds
+          --seconds -1                 | --seconds
+          --groups 17                  | --groups
+          --settle -1                  | --settle
+          --request-seconds 0          | --request-seconds
+          """)
   void refusesWrongOptions(String line, String message) {
     var failure = assertThrows(ClusterFailure.class, () -> parse(line));
 

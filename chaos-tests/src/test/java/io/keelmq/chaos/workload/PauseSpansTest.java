@@ -59,7 +59,7 @@ class PauseSpansTest {
   }
 
   private static Span last(List<Span> all) {
-    return all.get(all.size() - 1);
+    return all.getLast();
   }
 
   private void send(long fromMillis, long toMillis) {

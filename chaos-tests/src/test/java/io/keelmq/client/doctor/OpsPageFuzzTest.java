@@ -17,15 +17,14 @@ class OpsPageFuzzTest {
             "keelmq_log_recent_force_seconds 0.5",
             "keelmq_last_exit_out_of_memory{reason=\"heap\"} 1.0",
             "keelmq_problem{cause=\"" + problem + "\",consumer_group=\"g\",topic=\"t\"} 2")
-        .text(
-            text -> {
-              var page = new OpsPage(text.lines().toList(), 0, 1);
-              return List.of(
-                  page.skewMillis(),
-                  page.fsyncMillis(),
-                  page.diskFreeBytes(),
-                  page.outOfMemory(),
-                  page.problems());
-            });
+        .text(text -> {
+          var page = new OpsPage(text.lines().toList(), 0, 1);
+          return List.of(
+              page.skewMillis(),
+              page.fsyncMillis(),
+              page.diskFreeBytes(),
+              page.outOfMemory(),
+              page.problems());
+        });
   }
 }

@@ -24,12 +24,11 @@ class CredentialsFuzzTest {
 
     Fuzz.of("MQv2-HMAC-SHA1 Credential=key" + rest, "MQv2-HMAC-SHA1 Credential=key/region/x" + rest)
         .refusing(IllegalArgumentException.class)
-        .text(
-            header -> {
-              String accessKey = Authorization.accessKeyIn(header);
-              assertEquals(accessKey, Authorization.parse(header).accessKey());
-              return accessKey;
-            });
+        .text(header -> {
+          String accessKey = Authorization.accessKeyIn(header);
+          assertEquals(accessKey, Authorization.parse(header).accessKey());
+          return accessKey;
+        });
   }
 
   @Test
@@ -49,21 +48,20 @@ class CredentialsFuzzTest {
   void checksOrRefusesARule() {
     Fuzz.of("Topic:shop-* 10.0.0.0/8", "* fd00::/64", "group:%DLQ%a 127.0.0.1")
         .refusing(IllegalArgumentException.class)
-        .text(
-            text -> {
-              List<String> parts = List.of(text.split(" ", -1));
-              AccessRule rule =
-                  Rights.checked(
-                      AccessRule.newBuilder()
-                          .setResource(parts.get(0))
-                          .addActions(Action.ALL)
-                          .addAllSourceIps(parts.subList(1, parts.size()))
-                          .build());
-              assertEquals(rule, Rights.checked(rule));
-              return List.of(
-                  new Rights(List.of(rule))
-                      .allow(Need.topic("shop-a"), InetAddress.getLoopbackAddress()));
-            });
+        .text(text -> {
+          List<String> parts = List.of(text.split(" ", -1));
+          AccessRule rule =
+              Rights.checked(
+                  AccessRule.newBuilder()
+                      .setResource(parts.get(0))
+                      .addActions(Action.ALL)
+                      .addAllSourceIps(parts.subList(1, parts.size()))
+                      .build());
+          assertEquals(rule, Rights.checked(rule));
+          return List.of(
+              new Rights(List.of(rule))
+                  .allow(Need.topic("shop-a"), InetAddress.getLoopbackAddress()));
+        });
   }
 
   @Test

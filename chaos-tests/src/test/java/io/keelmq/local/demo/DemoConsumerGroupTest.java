@@ -84,12 +84,11 @@ class DemoConsumerGroupTest {
 
       await()
           .atMost(Duration.ofMinutes(1))
-          .untilAsserted(
-              () ->
-                  assertTrue(
-                      assertThrows(ClusterFailure.class, group::requireAlive)
-                          .getMessage()
-                          .startsWith("consumer 2 has ended with exit code 3")));
+          .untilAsserted(() ->
+              assertTrue(
+                  assertThrows(ClusterFailure.class, group::requireAlive)
+                      .getMessage()
+                      .startsWith("consumer 2 has ended with exit code 3")));
     }
   }
 
@@ -109,11 +108,10 @@ class DemoConsumerGroupTest {
         Unavailable.class,
         () ->
             new DemoConsumer()
-                .patiently(
-                    () -> {
-                      attempts.incrementAndGet();
-                      throw new Unavailable(Code.NO_LEADER, "no answer yet");
-                    }));
+                .patiently(() -> {
+                  attempts.incrementAndGet();
+                  throw new Unavailable(Code.NO_LEADER, "no answer yet");
+                }));
 
     assertEquals(DemoConsumer.START_ATTEMPTS, attempts.get());
   }

@@ -182,7 +182,8 @@ class KubernetesJobTest {
         "pods/keelmq-" + number,
         """
         {metadata: {uid: u, labels: {controller-revision-hash: %s}},
-         status: {containerStatuses: [{name: keelmq, %s}], conditions: [{type: Ready, status: '%s'}]}}"""
+         status: {containerStatuses: [{name: keelmq, %s}], conditions: [{type: Ready, status: '%s'}]}}\
+        """
             .formatted(revision, container, ready ? "True" : "False"));
   }
 

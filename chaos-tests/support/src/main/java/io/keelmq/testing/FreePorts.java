@@ -61,7 +61,7 @@ public final class FreePorts {
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      nextPort = guards.get(guards.size() - 1).getLocalPort() + 1;
+      nextPort = guards.getLast().getLocalPort() + 1;
     }
     return nextPort++;
   }

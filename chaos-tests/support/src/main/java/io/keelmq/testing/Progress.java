@@ -46,7 +46,7 @@ public final class Progress {
 
   /** Like {@link #until}, for a condition that is not a test of one value. */
   public static void untilTrue(Callable<Boolean> condition, Callable<?> state) {
-    STRICT.await(condition, isDone -> isDone, unused -> text(state));
+    STRICT.await(condition, isDone -> isDone, _ -> text(state));
   }
 
   /**

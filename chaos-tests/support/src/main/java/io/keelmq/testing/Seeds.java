@@ -82,12 +82,11 @@ public final class Seeds {
   private static void print(String options) {
     String caller =
         StackWalker.getInstance()
-            .walk(
-                frames ->
-                    frames
-                        .map(StackWalker.StackFrame::getClassName)
-                        .filter(name -> !name.equals(Seeds.class.getName()))
-                        .findFirst())
+            .walk(frames ->
+                frames
+                    .map(StackWalker.StackFrame::getClassName)
+                    .filter(name -> !name.equals(Seeds.class.getName()))
+                    .findFirst())
             .orElseThrow();
     String line = caller.substring(caller.lastIndexOf('.') + 1) + ": " + options;
     if (PRINTED.add(line)) {

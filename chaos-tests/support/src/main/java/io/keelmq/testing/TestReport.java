@@ -46,14 +46,13 @@ public final class TestReport {
     millis.entrySet().stream()
         .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
         .limit(SLOWEST_SHOWN)
-        .map(
-            each ->
-                String.format(
-                    Locale.ROOT,
-                    "%7.1f s %6.1f CPU s  %s",
-                    each.getValue() / 1e3,
-                    cpuMillis.getOrDefault(each.getKey(), 0L) / 1e3,
-                    each.getKey()))
+        .map(each ->
+            String.format(
+                Locale.ROOT,
+                "%7.1f s %6.1f CPU s  %s",
+                each.getValue() / 1e3,
+                cpuMillis.getOrDefault(each.getKey(), 0L) / 1e3,
+                each.getKey()))
         .forEach(lines::add);
     return lines;
   }

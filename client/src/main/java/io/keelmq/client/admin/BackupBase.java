@@ -59,12 +59,11 @@ public final class BackupBase {
               .setBytes(file.bytes())
               .setCrc32C(file.checksum());
       file.content()
-          .ifPresent(
-              content ->
-                  offered
-                      .setSealed(true)
-                      .setLastIndex(content.lastIndex())
-                      .setContentCrc32C(content.checksum()));
+          .ifPresent(content ->
+              offered
+                  .setSealed(true)
+                  .setLastIndex(content.lastIndex())
+                  .setContentCrc32C(content.checksum()));
     }
     return request.build();
   }

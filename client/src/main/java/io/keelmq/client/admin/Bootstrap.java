@@ -218,10 +218,9 @@ public final class Bootstrap {
     for (ReplicaRoute member : members) {
       boolean planned =
           plan.getMembersList().stream()
-              .anyMatch(
-                  each ->
-                      each.getNode().equals(member.getNode())
-                          && each.getRaftAddress().equals(member.getRaftAddress()));
+              .anyMatch(each ->
+                  each.getNode().equals(member.getNode())
+                      && each.getRaftAddress().equals(member.getRaftAddress()));
       if (!planned) {
         throw new RequestRejected(
             Code.IDENTITY_MISMATCH,

@@ -71,12 +71,11 @@ public final class BrokerGroupCreation {
             .group(first)
             .map(BrokerGroupRoute::getClusterId)
             .filter(id -> !id.isEmpty())
-            .orElseThrow(
-                () ->
-                    new Unavailable(
-                        Code.NOT_INITIALIZED,
-                        "the first broker group, %s, is not initialized: run `keelmq cluster init`"
-                            .formatted(first)));
+            .orElseThrow(() ->
+                new Unavailable(
+                    Code.NOT_INITIALIZED,
+                    "the first broker group, %s, is not initialized: run `keelmq cluster init`"
+                        .formatted(first)));
     if (core.routes().table().isRemoved(group)) {
       throw new RequestRejected(
           Code.INVALID_ARGUMENT,
@@ -189,12 +188,11 @@ public final class BrokerGroupCreation {
               .min(
                   Comparator.comparing((ReplicaRoute each) -> !groups.apply(each).contains(group))
                       .thenComparingInt(each -> groups.apply(each).size())
-                      .thenComparingLong(
-                          each ->
-                              chosen.stream()
-                                  .flatMap(other -> groups.apply(other).stream())
-                                  .filter(groups.apply(each)::contains)
-                                  .count()))
+                      .thenComparingLong(each ->
+                          chosen.stream()
+                              .flatMap(other -> groups.apply(other).stream())
+                              .filter(groups.apply(each)::contains)
+                              .count()))
               .orElseThrow();
       left.remove(next);
       chosen.add(next);

@@ -75,10 +75,9 @@ public record ClusterSurvey(ClientCore core, boolean withAbsentVoters) {
     if (problems.size() == servers.size()) {
       core.channels()
           .refusal()
-          .ifPresent(
-              why -> {
-                throw new RequestRejected(Code.INVALID_ARGUMENT, why);
-              });
+          .ifPresent(why -> {
+            throw new RequestRejected(Code.INVALID_ARGUMENT, why);
+          });
       throw new Unavailable(
           Code.NO_LEADER,
           "no name server answered within %s: %s"
@@ -93,14 +92,13 @@ public record ClusterSurvey(ClientCore core, boolean withAbsentVoters) {
     List<AskedGroup> asked =
         table.groups().stream().map(group -> ask(group, servers, step)).toList();
     return asked.stream()
-        .map(
-            group ->
-                new ClusterStatus.GroupState(
-                    group.route().toBuilder()
-                        .addAllTopics(table.topicsOf(group.route().getBrokerGroup()).sorted())
-                        .build(),
-                    group.replicas().stream().map(replica -> stateOf(replica, step)).toList(),
-                    membersOf(group, step)))
+        .map(group ->
+            new ClusterStatus.GroupState(
+                group.route().toBuilder()
+                    .addAllTopics(table.topicsOf(group.route().getBrokerGroup()).sorted())
+                    .build(),
+                group.replicas().stream().map(replica -> stateOf(replica, step)).toList(),
+                membersOf(group, step)))
         .toList();
   }
 
@@ -122,10 +120,9 @@ public record ClusterSurvey(ClientCore core, boolean withAbsentVoters) {
     servers.stream()
         .flatMap(server -> server.routes().stream())
         .flatMap(all -> all.getGroupsList().stream())
-        .filter(
-            other ->
-                other.getBrokerGroup().equals(name)
-                    && other.getClusterId().equals(group.getClusterId()))
+        .filter(other ->
+            other.getBrokerGroup().equals(name)
+                && other.getClusterId().equals(group.getClusterId()))
         .flatMap(other -> other.getReplicasList().stream())
         .forEach(replica -> routes.replace(replica.getNode(), replica));
     group.getLearnersList().forEach(replica -> routes.put(replica.getNode(), replica));
@@ -139,9 +136,8 @@ public record ClusterSurvey(ClientCore core, boolean withAbsentVoters) {
         replicas,
         RouteTable.leaderOf(group)
             .map(leader -> askMembers(name, leader.getClientAddress(), step))
-            .orElseGet(
-                () ->
-                    CompletableFuture.completedFuture(ListReplicasResponse.getDefaultInstance())));
+            .orElseGet(() ->
+                CompletableFuture.completedFuture(ListReplicasResponse.getDefaultInstance())));
   }
 
   private ClusterStatus.ReplicaState stateOf(AskedReplica asked, Duration step) {

@@ -78,13 +78,12 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
       positions.clear();
       reached
           .answers()
-          .forEach(
-              (group, page) -> {
-                pages.computeIfAbsent(group, first -> new ArrayList<>()).add(page);
-                if (page.hasNext()) {
-                  positions.put(group, page.getNext());
-                }
-              });
+          .forEach((group, page) -> {
+            pages.computeIfAbsent(group, first -> new ArrayList<>()).add(page);
+            if (page.hasNext()) {
+              positions.put(group, page.getNext());
+            }
+          });
     }
     unreachable.forEach(pages::remove);
     return Activities.sum(pages.values().stream().flatMap(List::stream).toList()).toBuilder()
@@ -117,9 +116,8 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
           .addAllPurged(part.getPurgedList())
           .setIncomplete(all.getIncomplete() || part.getIncomplete());
       part.getUnconsumedMap()
-          .forEach(
-              (group, count) ->
-                  all.putUnconsumed(group, all.getUnconsumedOrDefault(group, 0) + count));
+          .forEach((group, count) ->
+              all.putUnconsumed(group, all.getUnconsumedOrDefault(group, 0) + count));
     }
     return all.build();
   }
@@ -206,9 +204,8 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
     List<FoundMessage> sorted =
         all.getMessagesList().stream()
             .sorted(
-                Comparator.comparingLong(
-                    found ->
-                        request.getBackward() ? -found.getStoredMillis() : found.getStoredMillis()))
+                Comparator.comparingLong(found ->
+                    request.getBackward() ? -found.getStoredMillis() : found.getStoredMillis()))
             .skip(request.getNewest() ? Math.max(0, all.getMessagesCount() - max) : 0)
             .toList();
     all.clearMessages();

@@ -160,17 +160,16 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
     var answers = new LinkedHashMap<String, R>();
     var unreachable = new ArrayList<String>();
     start(groups, method, Calls.Repeat.QUERY, request)
-        .forEach(
-            (group, answer) -> {
-              try {
-                answers.put(group, core.calls().join(answer, timeout));
-              } catch (Unavailable e) {
-                unreachable.add(group);
-                if (unreachable.size() == groups.size()) {
-                  throw e;
-                }
-              }
-            });
+        .forEach((group, answer) -> {
+          try {
+            answers.put(group, core.calls().join(answer, timeout));
+          } catch (Unavailable e) {
+            unreachable.add(group);
+            if (unreachable.size() == groups.size()) {
+              throw e;
+            }
+          }
+        });
     return new Reached<>(answers, unreachable);
   }
 
@@ -263,11 +262,9 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
             Calls.Repeat.QUERY,
             group -> ListTopicsRequest.getDefaultInstance())
         .values()
-        .forEach(
-            part ->
-                part.getTopicsList()
-                    .forEach(
-                        topic -> topics.merge(topic.getTopic(), topic, SpreadQueries::larger)));
+        .forEach(part ->
+            part.getTopicsList()
+                .forEach(topic -> topics.merge(topic.getTopic(), topic, SpreadQueries::larger)));
     return List.copyOf(topics.values());
   }
 
@@ -328,14 +325,13 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
     var request = ListConsumersRequest.newBuilder().setConsumerGroup(consumerGroup).build();
     var members = new LinkedHashSet<GroupMember>();
     start(groups, StreamsGrpc.getListConsumersMethod(), Calls.Repeat.QUERY, group -> request)
-        .forEach(
-            (group, answer) -> {
-              try {
-                members.addAll(core.calls().join(answer, timeout).getMembersList());
-              } catch (Unavailable e) {
-                whole.addUnreachableGroups(group);
-              }
-            });
+        .forEach((group, answer) -> {
+          try {
+            members.addAll(core.calls().join(answer, timeout).getMembersList());
+          } catch (Unavailable e) {
+            whole.addUnreachableGroups(group);
+          }
+        });
     whole.addAllMembers(members);
   }
 
@@ -357,19 +353,17 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
         .sorted(BY_QUEUE)
         .forEach(whole::addImported);
     var missed = new TreeMap<String, MissedMessages>();
-    parts.forEach(
-        part ->
-            part.getMissedMap().forEach((topic, its) -> missed.merge(topic, its, Misses::plus)));
+    parts.forEach(part ->
+        part.getMissedMap().forEach((topic, its) -> missed.merge(topic, its, Misses::plus)));
     whole.putAllMissed(missed);
     var filters = new LinkedHashMap<GroupFilter, GroupFilter>();
     parts.stream()
         .flatMap(part -> part.getFiltersList().stream())
-        .forEach(
-            filter ->
-                filters.merge(
-                    filter.toBuilder().clearWaiting().clearLeftMillis().build(),
-                    filter,
-                    SpreadQueries::joined));
+        .forEach(filter ->
+            filters.merge(
+                filter.toBuilder().clearWaiting().clearLeftMillis().build(),
+                filter,
+                SpreadQueries::joined));
     return whole.addAllFilters(filters.values()).build();
   }
 
@@ -475,15 +469,14 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
   static <V> Map<String, Map<Integer, V>> byGroup(
       Optional<TopicLayout> layout, Collection<String> groups, Map<Integer, V> queues) {
     var byGroup = new TreeMap<String, Map<Integer, V>>();
-    queues.forEach(
-        (queue, value) -> {
-          String group =
-              layout
-                  .flatMap(its -> its.groupOf(queue))
-                  .filter(groups::contains)
-                  .orElseGet(() -> groups.iterator().next());
-          byGroup.computeIfAbsent(group, name -> new TreeMap<>()).put(queue, value);
-        });
+    queues.forEach((queue, value) -> {
+      String group =
+          layout
+              .flatMap(its -> its.groupOf(queue))
+              .filter(groups::contains)
+              .orElseGet(() -> groups.iterator().next());
+      byGroup.computeIfAbsent(group, name -> new TreeMap<>()).put(queue, value);
+    });
     return byGroup;
   }
 
@@ -534,12 +527,11 @@ public record SpreadQueries(ClientCore core, Duration timeout) {
   private static List<SeekOffsetsRequest.Target> all(
       SeekOffsetsRequest request, List<Integer> queues) {
     return queues.stream()
-        .map(
-            queue ->
-                SeekOffsetsRequest.Target.newBuilder()
-                    .setQueue(queue)
-                    .setFrom(request.getFrom())
-                    .build())
+        .map(queue ->
+            SeekOffsetsRequest.Target.newBuilder()
+                .setQueue(queue)
+                .setFrom(request.getFrom())
+                .build())
         .toList();
   }
 }

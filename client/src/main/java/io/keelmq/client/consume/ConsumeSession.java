@@ -194,11 +194,10 @@ final class ConsumeSession implements ConsumeLink.Events {
    */
   void closeWhenSettled() {
     core.loop()
-        .execute(
-            () -> {
-              closeWanted = true;
-              takeSubmitted();
-            });
+        .execute(() -> {
+          closeWanted = true;
+          takeSubmitted();
+        });
   }
 
   /** Ends at once. The remaining leases end like those of a broken stream. */

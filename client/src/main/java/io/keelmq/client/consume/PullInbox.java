@@ -74,10 +74,9 @@ final class PullInbox implements Inbox {
         if (!online) {
           complaint
               .get()
-              .ifPresent(
-                  failing -> {
-                    throw failing;
-                  });
+              .ifPresent(failing -> {
+                throw failing;
+              });
         }
         return List.of();
       }

@@ -139,7 +139,7 @@ final class SettleLine {
     var key =
         new Key(
             settling.message().lease().ref(), settling.kind(), settling.millis(), settling.error());
-    gathering.computeIfAbsent(key, unused -> new ArrayList<>()).add(settling);
+    gathering.computeIfAbsent(key, _ -> new ArrayList<>()).add(settling);
   }
 
   /** True when each decision is answered. */

@@ -58,12 +58,11 @@ public final class Subscription implements ClientCore.Resource {
   public void start() {
     TopicLayout topic = core.topics().find(options.topic(), options.openTimeout());
     core.loop()
-        .execute(
-            () -> {
-              core.loop().schedule(this::openTimedOut, options.openTimeout().toMillis());
-              core.routes().onChange(routeListener);
-              follow(topic);
-            });
+        .execute(() -> {
+          core.loop().schedule(this::openTimedOut, options.openTimeout().toMillis());
+          core.routes().onChange(routeListener);
+          follow(topic);
+        });
     core.calls().join(opened, options.openTimeout());
   }
 
@@ -104,10 +103,8 @@ public final class Subscription implements ClientCore.Resource {
   private void sessionOpened() {
     boolean complete =
         sessions.entrySet().stream()
-            .allMatch(
-                each ->
-                    each.getValue().opened().isDone()
-                        || !core.routes().table().isLed(each.getKey()));
+            .allMatch(each ->
+                each.getValue().opened().isDone() || !core.routes().table().isLed(each.getKey()));
     boolean any = sessions.values().stream().anyMatch(ConsumeSession::isOpened);
     if (complete && any) {
       opened.complete(null);

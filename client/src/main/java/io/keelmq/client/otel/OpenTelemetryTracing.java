@@ -68,16 +68,15 @@ public final class OpenTelemetryTracing implements Tracing {
       span.end();
       throw e;
     }
-    result.whenComplete(
-        (receipt, failure) -> {
-          if (failure == null) {
-            span.setAttribute(MESSAGE_ID, receipt.messageId());
-            span.setAttribute(QUEUE, Integer.toString(receipt.queue()));
-          } else {
-            failed(span, failure);
-          }
-          span.end();
-        });
+    result.whenComplete((receipt, failure) -> {
+      if (failure == null) {
+        span.setAttribute(MESSAGE_ID, receipt.messageId());
+        span.setAttribute(QUEUE, Integer.toString(receipt.queue()));
+      } else {
+        failed(span, failure);
+      }
+      span.end();
+    });
     return result;
   }
 

@@ -104,8 +104,7 @@ final class Batch {
   /** True when every message is settled. */
   boolean isGivenUp() {
     // Deadlines increase with the order, so the last message is settled last.
-    return messages.get(messages.size() - 1).settled
-        && messages.stream().allMatch(message -> message.settled);
+    return messages.getLast().settled && messages.stream().allMatch(message -> message.settled);
   }
 
   /** Messages whose callers still wait. */

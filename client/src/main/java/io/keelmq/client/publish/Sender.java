@@ -178,7 +178,7 @@ public final class Sender implements ClientCore.Resource {
   private void answerChecksOfTimers(String topic) {
     if (core.routes().topic(topic).filter(layout -> layout.version() > 0).isPresent()) {
       // If the group does not answer, the routes change when it is back.
-      var unused =
+      var _ =
           core.topics()
               .askFirstGroup(options.deliveryTimeout())
               .thenAcceptAsync(
@@ -192,9 +192,8 @@ public final class Sender implements ClientCore.Resource {
     for (String topic : checks.map(TransactionChecks::topics).orElse(Set.of())) {
       core.routes()
           .topic(topic)
-          .ifPresent(
-              layout ->
-                  layout.groups().forEach(group -> session(group).answerChecks(checks.get())));
+          .ifPresent(layout ->
+              layout.groups().forEach(group -> session(group).answerChecks(checks.get())));
       answerChecksOfTimers(topic);
     }
   }
@@ -205,13 +204,12 @@ public final class Sender implements ClientCore.Resource {
     }
     var found = new CompletableFuture<List<BufferedMessage>>();
     core.loop()
-        .execute(
-            () -> {
-              var all = new ArrayList<BufferedMessage>();
-              sessions.values().forEach(session -> all.addAll(session.unsettled()));
-              topics.values().forEach(topic -> all.addAll(topic.unsettled()));
-              found.complete(all);
-            });
+        .execute(() -> {
+          var all = new ArrayList<BufferedMessage>();
+          sessions.values().forEach(session -> all.addAll(session.unsettled()));
+          topics.values().forEach(topic -> all.addAll(topic.unsettled()));
+          found.complete(all);
+        });
     long deadline = core.loop().nanoTime() + timeout.toNanos();
     try {
       List<BufferedMessage> all = found.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
@@ -271,11 +269,10 @@ public final class Sender implements ClientCore.Resource {
 
   private void closeParts(String reason) {
     core.loop()
-        .execute(
-            () -> {
-              topics.values().forEach(topic -> topic.close(reason));
-              sessions.values().forEach(session -> session.close(reason));
-            });
+        .execute(() -> {
+          topics.values().forEach(topic -> topic.close(reason));
+          sessions.values().forEach(session -> session.close(reason));
+        });
   }
 
   private void checkOpen() {

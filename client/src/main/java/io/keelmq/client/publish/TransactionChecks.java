@@ -65,28 +65,25 @@ final class TransactionChecks {
     }
     waiting.incrementAndGet();
     waitingBytes.addAndGet(bytes);
-    thread.execute(
-        () -> {
-          try {
-            answer(check);
-          } finally {
-            waiting.decrementAndGet();
-            waitingBytes.addAndGet(-bytes);
-          }
-        });
+    thread.execute(() -> {
+      try {
+        answer(check);
+      } finally {
+        waiting.decrementAndGet();
+        waitingBytes.addAndGet(-bytes);
+      }
+    });
   }
 
   private void answer(TransactionCheck check) {
     try {
       answer
           .apply(check)
-          .whenComplete(
-              (done, failure) -> {
-                if (failure != null) {
-                  LOG.debug(
-                      "no decision on half message {} was stored", check.getHeldId(), failure);
-                }
-              });
+          .whenComplete((done, failure) -> {
+            if (failure != null) {
+              LOG.debug("no decision on half message {} was stored", check.getHeldId(), failure);
+            }
+          });
     } catch (RuntimeException e) {
       LOG.warn("listener failed for half message {}; it is checked again", check.getHeldId(), e);
     }

@@ -42,15 +42,14 @@ public final class OffsetCommits {
   CompletableFuture<Void> commit(
       String group, String consumerGroup, SortedMap<Integer, Long> offsets) {
     return epoch(group, consumerGroup)
-        .thenCompose(
-            epoch ->
-                core.calls()
-                    .call(
-                        AdminGrpc.getCommitOffsetsMethod(),
-                        request(core.calls().newOrigin(), consumerGroup, topic, epoch, offsets),
-                        Calls.Repeat.NAMED_CHANGE,
-                        group,
-                        core.callTimeout()))
+        .thenCompose(epoch ->
+            core.calls()
+                .call(
+                    AdminGrpc.getCommitOffsetsMethod(),
+                    request(core.calls().newOrigin(), consumerGroup, topic, epoch, offsets),
+                    Calls.Repeat.NAMED_CHANGE,
+                    group,
+                    core.callTimeout()))
         .thenAccept(done -> {});
   }
 
@@ -62,9 +61,8 @@ public final class OffsetCommits {
             .setConsumerGroup(consumerGroup)
             .setTopic(topic)
             .setEpoch(epoch);
-    offsets.forEach(
-        (queue, offset) ->
-            request.addOffsets(QueueOffset.newBuilder().setQueue(queue).setOffset(offset)));
+    offsets.forEach((queue, offset) ->
+        request.addOffsets(QueueOffset.newBuilder().setQueue(queue).setOffset(offset)));
     return request.build();
   }
 
@@ -78,17 +76,16 @@ public final class OffsetCommits {
     return core.calls()
         .call(
             AdminGrpc.getGetOffsetsMethod(), request, Calls.Repeat.QUERY, group, core.callTimeout())
-        .handle(
-            (found, failure) -> {
-              if (failure == null) {
-                learn(group, consumerGroup, found.getEpoch());
-              } else if (failure instanceof RequestRejected rejected
-                  && rejected.code() == Code.CONSUMER_GROUP_NOT_FOUND) {
-                learn(group, consumerGroup, 0);
-              } else {
-                throw new CompletionException(failure);
-              }
-              return epochs.get(new Key(group, consumerGroup));
-            });
+        .handle((found, failure) -> {
+          if (failure == null) {
+            learn(group, consumerGroup, found.getEpoch());
+          } else if (failure instanceof RequestRejected rejected
+              && rejected.code() == Code.CONSUMER_GROUP_NOT_FOUND) {
+            learn(group, consumerGroup, 0);
+          } else {
+            throw new CompletionException(failure);
+          }
+          return epochs.get(new Key(group, consumerGroup));
+        });
   }
 }

@@ -210,6 +210,8 @@ final class ReadBuffer {
     return events.peekFirst();
   }
 
+  // Two events may be equal, and only the one that was peeked may go.
+  @SuppressWarnings("ReferenceEquality")
   synchronized void remove(Event event) {
     if (events.peekFirst() == event) {
       events.pollFirst();

@@ -130,11 +130,10 @@ public final class ReadCursor implements ClientCore.Resource {
     }
     core.routes()
         .topic(options.topic())
-        .ifPresent(
-            topic ->
-                topic.groups().stream()
-                    .filter(group -> !feeds.containsKey(group))
-                    .forEach(group -> addFeed(group).startLate()));
+        .ifPresent(topic ->
+            topic.groups().stream()
+                .filter(group -> !feeds.containsKey(group))
+                .forEach(group -> addFeed(group).startLate()));
   }
 
   public List<ReadMessage> poll(Duration timeout) {

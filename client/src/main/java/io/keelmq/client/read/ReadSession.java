@@ -111,21 +111,20 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
   CompletableFuture<SortedMap<Integer, Long>> start(
       StartAt.Fixed from, GetOffsetsResponse offsets) {
     core.loop()
-        .execute(
-            () -> {
-              this.from = from;
-              offsets.getOffsetsList().forEach(at -> committed.put(at.getQueue(), at.getOffset()));
-              if (offsets.hasCovered()) {
-                covered = Optional.of(Set.copyOf(offsets.getCovered().getQueuesList()));
-              }
-              long now = core.loop().nanoTime();
-              withoutStreamSinceNanos = now;
-              core.routes().onChange(routeListener);
-              if (!everOpened) {
-                core.loop().schedule(this::openTimedOut, options.openTimeout().toMillis());
-              }
-              connect();
-            });
+        .execute(() -> {
+          this.from = from;
+          offsets.getOffsetsList().forEach(at -> committed.put(at.getQueue(), at.getOffset()));
+          if (offsets.hasCovered()) {
+            covered = Optional.of(Set.copyOf(offsets.getCovered().getQueuesList()));
+          }
+          long now = core.loop().nanoTime();
+          withoutStreamSinceNanos = now;
+          core.routes().onChange(routeListener);
+          if (!everOpened) {
+            core.loop().schedule(this::openTimedOut, options.openTimeout().toMillis());
+          }
+          connect();
+        });
     return firstOpened;
   }
 
@@ -133,31 +132,29 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
   void startLate() {
     // No caller waits for this session, so it keeps trying like one whose stream broke.
     everOpened = true;
-    var unused = start((StartAt.Fixed) StartAt.earliest(), GetOffsetsResponse.getDefaultInstance());
+    var _ = start((StartAt.Fixed) StartAt.earliest(), GetOffsetsResponse.getDefaultInstance());
   }
 
   /** Called by the polling thread when the buffer may have free space. */
   void taken() {
     if (buffer.bytes() < options.prefetchBytes() && topUpAsked.compareAndSet(false, true)) {
       core.loop()
-          .execute(
-              () -> {
-                topUpAsked.set(false);
-                askForMore();
-              });
+          .execute(() -> {
+            topUpAsked.set(false);
+            askForMore();
+          });
     }
   }
 
   void close() {
     core.loop()
-        .execute(
-            () -> {
-              done = true;
-              core.routes().removeListener(routeListener);
-              firstOpened.completeExceptionally(
-                  new ClientClosed(Code.SHUTTING_DOWN, "the reader was closed"));
-              leaveStream("closed");
-            });
+        .execute(() -> {
+          done = true;
+          core.routes().removeListener(routeListener);
+          firstOpened.completeExceptionally(
+              new ClientClosed(Code.SHUTTING_DOWN, "the reader was closed"));
+          leaveStream("closed");
+        });
   }
 
   private void connect() {
@@ -185,7 +182,7 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
     core.loop()
         .schedule(
             () -> {
-              if (stream == opening && !streamOpened) {
+              if (opening.equals(stream) && !streamOpened) {
                 broken(opening, opening.target().node() + " did not open a stream within 5 s");
               }
             },
@@ -216,9 +213,8 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
       }
     }
     next.forEach((queue, offset) -> starts.put(queue, at(offset)));
-    starts.forEach(
-        (queue, start) ->
-            request.addQueues(ReadRequest.QueueStart.newBuilder().setQueue(queue).setFrom(start)));
+    starts.forEach((queue, start) ->
+        request.addQueues(ReadRequest.QueueStart.newBuilder().setQueue(queue).setFrom(start)));
     return request.build();
   }
 
@@ -430,11 +426,8 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
     }
     core.routes()
         .topic(options.topic())
-        .ifPresent(
-            topic ->
-                next.keySet().stream()
-                    .filter(queue -> !topic.takes(queue))
-                    .forEach(seenClosed::add));
+        .ifPresent(topic ->
+            next.keySet().stream().filter(queue -> !topic.takes(queue)).forEach(seenClosed::add));
     boolean leaderMoved = !options.anyReplica() && core.routing().leaderMoved(stream.target());
     boolean queuesAdded =
         options.follow() && options.queues().isEmpty() && !next.keySet().containsAll(knownQueues());
@@ -446,14 +439,12 @@ final class ReadSession implements PacedStream.Events<ReadResponse> {
 
   /** Reports the queues that may have had messages that were not fetched. */
   private void groupRemoved() {
-    next.forEach(
-        (queue, offset) -> {
-          if (options.follow() ? !(atEnd && sawLastMessage(queue)) : offset < ends.get(queue)) {
-            var range =
-                MessagesTrimmed.ofRemovedGroup(options.topic(), queue, offset, ends.get(queue));
-            buffer.put(this, new ReadBuffer.Lost(range));
-          }
-        });
+    next.forEach((queue, offset) -> {
+      if (options.follow() ? !(atEnd && sawLastMessage(queue)) : offset < ends.get(queue)) {
+        var range = MessagesTrimmed.ofRemovedGroup(options.topic(), queue, offset, ends.get(queue));
+        buffer.put(this, new ReadBuffer.Lost(range));
+      }
+    });
     finish();
     firstOpened.complete(new TreeMap<>());
     if (options.follow()) {

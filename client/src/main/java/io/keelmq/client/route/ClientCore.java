@@ -156,12 +156,11 @@ public final class ClientCore {
     open.forEach(resource -> resource.abort("the client was closed"));
     routes.close();
     // Runs after the tasks that the resources have queued, so every future is completed first.
-    loop.execute(
-        () -> {
-          channels.close();
-          loop.close();
-          calls.close();
-        });
+    loop.execute(() -> {
+      channels.close();
+      loop.close();
+      calls.close();
+    });
   }
 
   private void checkOpen() {

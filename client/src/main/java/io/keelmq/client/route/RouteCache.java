@@ -286,11 +286,10 @@ public final class RouteCache {
 
     @Override
     public void onError(Throwable failure) {
-      loop.execute(
-          () -> {
-            ended(Failures.reason(failure));
-            answered(!Failures.neverSent(failure));
-          });
+      loop.execute(() -> {
+        ended(Failures.reason(failure));
+        answered(!Failures.neverSent(failure));
+      });
     }
 
     @Override

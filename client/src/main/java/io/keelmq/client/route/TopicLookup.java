@@ -100,11 +100,10 @@ public final class TopicLookup {
             Calls.Repeat.QUERY,
             "",
             patience)
-        .thenApply(
-            found -> {
-              first = found.getGroups(0).getBrokerGroup();
-              return first;
-            });
+        .thenApply(found -> {
+          first = found.getGroups(0).getBrokerGroup();
+          return first;
+        });
   }
 
   /** The broker groups that can have pending messages of a topic. The first has its timer keys. */
@@ -161,11 +160,10 @@ public final class TopicLookup {
         String other = route.getBrokerGroup();
         if (routes.table().isLed(other)) {
           answer =
-              answer.exceptionallyCompose(
-                  failure ->
-                      Failures.unwrap(failure).code() == Code.TOPIC_NOT_FOUND
-                          ? ask(topic, other, other, timeout)
-                          : CompletableFuture.failedFuture(failure));
+              answer.exceptionallyCompose(failure ->
+                  Failures.unwrap(failure).code() == Code.TOPIC_NOT_FOUND
+                      ? ask(topic, other, other, timeout)
+                      : CompletableFuture.failedFuture(failure));
         }
       }
     }
@@ -184,11 +182,10 @@ public final class TopicLookup {
             Calls.Repeat.QUERY,
             asked,
             timeout)
-        .thenApply(
-            found -> {
-              TopicLayout layout = TopicLayout.of(found, home);
-              routes.hint(layout);
-              return layout;
-            });
+        .thenApply(found -> {
+          TopicLayout layout = TopicLayout.of(found, home);
+          routes.hint(layout);
+          return layout;
+        });
   }
 }

@@ -93,14 +93,13 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   @Override
   public void getOffsets(GetOffsetsRequest request, StreamObserver<GetOffsetsResponse> responses) {
     var response = GetOffsetsResponse.newBuilder();
-    committed.forEach(
-        (key, offset) -> {
-          String[] parts = key.split("/", -1);
-          if (parts[0].equals(request.getConsumerGroup())) {
-            response.addOffsets(
-                QueueOffset.newBuilder().setQueue(Integer.parseInt(parts[1])).setOffset(offset));
-          }
-        });
+    committed.forEach((key, offset) -> {
+      String[] parts = key.split("/", -1);
+      if (parts[0].equals(request.getConsumerGroup())) {
+        response.addOffsets(
+            QueueOffset.newBuilder().setQueue(Integer.parseInt(parts[1])).setOffset(offset));
+      }
+    });
     response.getCoveredBuilder().addAllQueues(group.log.queueNumbers(request.getTopic()));
     group.afterOffsets.run();
     responses.onNext(response.build());
@@ -112,12 +111,9 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
       CommitOffsetsRequest request, StreamObserver<CommitOffsetsResponse> responses) {
     request
         .getOffsetsList()
-        .forEach(
-            each ->
-                committed.merge(
-                    request.getConsumerGroup() + "/" + each.getQueue(),
-                    each.getOffset(),
-                    Math::max));
+        .forEach(each ->
+            committed.merge(
+                request.getConsumerGroup() + "/" + each.getQueue(), each.getOffset(), Math::max));
     responses.onNext(CommitOffsetsResponse.getDefaultInstance());
     responses.onCompleted();
   }

@@ -80,12 +80,11 @@ public final class FakeLeases {
     for (Settlement each : settle.getSettlementsList()) {
       if (each.getKind() != SettlementKind.EXTEND) {
         each.getOffsetsList()
-            .forEach(
-                range -> {
-                  for (int i = 0; i < range.getCount(); i++) {
-                    decided.add(new Decided(each.getLease(), range.getFirst() + i));
-                  }
-                });
+            .forEach(range -> {
+              for (int i = 0; i < range.getCount(); i++) {
+                decided.add(new Decided(each.getLease(), range.getFirst() + i));
+              }
+            });
       }
     }
   }
@@ -129,14 +128,13 @@ public final class FakeLeases {
   synchronized void giveBack(String client) {
     leases
         .values()
-        .removeIf(
-            lease -> {
-              boolean its = lease.client.equals(client);
-              if (its) {
-                lease.live.forEach(offset -> again(lease, offset, 1));
-              }
-              return its;
-            });
+        .removeIf(lease -> {
+          boolean its = lease.client.equals(client);
+          if (its) {
+            lease.live.forEach(offset -> again(lease, offset, 1));
+          }
+          return its;
+        });
   }
 
   synchronized boolean exists(LeaseRef ref) {
@@ -146,19 +144,18 @@ public final class FakeLeases {
   /** The client's leases other than these. */
   synchronized List<Delivery> heldBesides(String client, Collection<LeaseRef> held) {
     var all = new ArrayList<Delivery>();
-    leases.forEach(
-        (ref, lease) -> {
-          if (lease.client.equals(client) && !held.contains(ref)) {
-            all.add(delivery(ref, lease));
-          }
-        });
+    leases.forEach((ref, lease) -> {
+      if (lease.client.equals(client) && !held.contains(ref)) {
+        all.add(delivery(ref, lease));
+      }
+    });
     return all;
   }
 
   /** Leases the next messages. */
   synchronized Optional<Delivery> grant(String client, int most) {
     for (int queue = 0; queue < log.queues(topic); queue++) {
-      TreeMap<Long, Integer> waiting = ready.computeIfAbsent(queue, unused -> new TreeMap<>());
+      TreeMap<Long, Integer> waiting = ready.computeIfAbsent(queue, _ -> new TreeMap<>());
       Set<String> locked = lockedGroups(queue);
       for (long offset : List.copyOf(waiting.keySet())) {
         if (!locked.contains(groupOf(queue, offset))) {
@@ -257,9 +254,7 @@ public final class FakeLeases {
   }
 
   private void again(Lease lease, long offset, int uncounted) {
-    ready
-        .computeIfAbsent(lease.queue, unused -> new TreeMap<>())
-        .put(offset, lease.attempt - uncounted);
+    ready.computeIfAbsent(lease.queue, _ -> new TreeMap<>()).put(offset, lease.attempt - uncounted);
   }
 
   private Delivery lease(String client, int queue, NavigableSet<Long> offsets, int attempt) {

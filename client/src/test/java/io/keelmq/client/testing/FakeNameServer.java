@@ -55,12 +55,11 @@ public final class FakeNameServer extends NameServerGrpc.NameServerImplBase
   public synchronized void watchRoutes(
       WatchRoutesRequest request, StreamObserver<Routes> responses) {
     ((ServerCallStreamObserver<Routes>) responses)
-        .setOnCancelHandler(
-            () -> {
-              synchronized (this) {
-                watchers.remove(responses);
-              }
-            });
+        .setOnCancelHandler(() -> {
+          synchronized (this) {
+            watchers.remove(responses);
+          }
+        });
     watchers.add(responses);
     responses.onNext(routes);
   }

@@ -182,7 +182,7 @@ final class FakeStreams extends StreamsGrpc.StreamsImplBase {
         }
       }
 
-      /** With the text of a broker, by which the client recognizes it. */
+      // With the text of a broker, by which the client recognizes it.
       private static BatchReceipt overQuota(Batch batch) {
         var quotas = new Quotas(() -> 0);
         quotas.replace(
@@ -296,16 +296,15 @@ final class FakeStreams extends StreamsGrpc.StreamsImplBase {
     responses.setOnCancelHandler(() -> forget(responses));
     responses.setOnReadyHandler(() -> push(request, responses, next));
     responses.onNext(ReadResponse.newBuilder().setOpened(opened).build());
-    trimmed.forEach(
-        (queue, wanted) ->
-            responses.onNext(
-                ReadResponse.newBuilder()
-                    .setTrimmed(
-                        Trimmed.newBuilder()
-                            .setQueue(queue)
-                            .setWantedOffset(wanted)
-                            .setFirstOffset(group.log.first(topic, queue)))
-                    .build()));
+    trimmed.forEach((queue, wanted) ->
+        responses.onNext(
+            ReadResponse.newBuilder()
+                .setTrimmed(
+                    Trimmed.newBuilder()
+                        .setQueue(queue)
+                        .setWantedOffset(wanted)
+                        .setFirstOffset(group.log.first(topic, queue)))
+                .build()));
     push(request, responses, next);
   }
 

@@ -27,11 +27,10 @@ final class Silence implements ServerInterceptor {
                   .setType(MethodDescriptor.MethodType.UNARY)
                   .setFullMethodName("grpc.health.v1.Health/Check")
                   .build(),
-              ServerCalls.asyncUnaryCall(
-                  (request, caller) -> {
-                    caller.onNext(request);
-                    caller.onCompleted();
-                  }))
+              ServerCalls.asyncUnaryCall((request, caller) -> {
+                caller.onNext(request);
+                caller.onCompleted();
+              }))
           .build();
 
   private volatile boolean silent;

@@ -95,11 +95,10 @@ public record Need(String resource, List<Action> anyOf, List<Action> notDenied) 
     return Stream.concat(ANY.stream(), Stream.of(Action.ALL))
         .filter(action -> action.name().equalsIgnoreCase(name.strip()))
         .findAny()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "%.64s: expected Pub, Sub, Create, Update, Delete, Get, List or All"
-                        .formatted(name)));
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "%.64s: expected Pub, Sub, Create, Update, Delete, Get, List or All"
+                    .formatted(name)));
   }
 
   /** As RocketMQ writes it. */

@@ -91,30 +91,30 @@ public final class PeerHandshake {
    * @return the bytes to send to the peer, which may be none
    */
   public byte[] receive(byte[] message) throws Failed {
-    switch (step) {
+    return switch (step) {
       case GREETING_OF_DIALER -> {
         if (!Arrays.equals(GREETING, Arrays.copyOf(message, GREETING.length))) {
           throw new Failed("its greeting is not that of a broker");
         }
         nonces = hex(Arrays.copyOfRange(message, GREETING.length, message.length)) + hex(ownNonce);
         step = Step.PROOF_OF_DIALER;
-        return ownNonce.clone();
+        yield ownNonce.clone();
       }
       case NONCE_OF_LISTENER -> {
         nonces = hex(ownNonce) + hex(message);
         step = Step.PROOF_OF_LISTENER;
-        return secret.prove(challenge("dialer"));
+        yield secret.prove(challenge("dialer"));
       }
       case PROOF_OF_DIALER -> {
         verify("dialer", message);
-        return secret.prove(challenge("listener"));
+        yield secret.prove(challenge("listener"));
       }
       case PROOF_OF_LISTENER -> {
         verify("listener", message);
-        return NOTHING;
+        yield NOTHING;
       }
       default -> throw new IllegalStateException("the handshake has ended");
-    }
+    };
   }
 
   /** Whether the peer has proved the secret. */

@@ -21,28 +21,26 @@ public final class QuotaSummary {
     for (Quota quota : quotas) {
       Stream.of(QuotaKind.values())
           .filter(kind -> kind.of(quota) > 0)
-          .forEach(
-              kind ->
-                  rows.put(
-                      List.of(quota.getSubject(), kind.fieldName()),
-                      QuotaUse.newBuilder()
-                          .setSubject(quota.getSubject())
-                          .setKind(kind.fieldName())
-                          .setLimit(kind.of(quota))));
+          .forEach(kind ->
+              rows.put(
+                  List.of(quota.getSubject(), kind.fieldName()),
+                  QuotaUse.newBuilder()
+                      .setSubject(quota.getSubject())
+                      .setKind(kind.fieldName())
+                      .setLimit(kind.of(quota))));
     }
     byBroker.stream()
         .flatMap(List::stream)
-        .forEach(
-            use ->
-                rows.computeIfPresent(
-                    List.of(use.getSubject(), use.getKind()),
-                    (key, row) ->
-                        row.setUsed(
-                                isOfCluster(use)
-                                    ? row.getUsed() + use.getUsed()
-                                    : Math.max(row.getUsed(), use.getUsed()))
-                            .setDelayed(row.getDelayed() + use.getDelayed())
-                            .setRefused(row.getRefused() + use.getRefused())));
+        .forEach(use ->
+            rows.computeIfPresent(
+                List.of(use.getSubject(), use.getKind()),
+                (key, row) ->
+                    row.setUsed(
+                            isOfCluster(use)
+                                ? row.getUsed() + use.getUsed()
+                                : Math.max(row.getUsed(), use.getUsed()))
+                        .setDelayed(row.getDelayed() + use.getDelayed())
+                        .setRefused(row.getRefused() + use.getRefused())));
     return rows.values().stream().map(QuotaUse.Builder::build).toList();
   }
 

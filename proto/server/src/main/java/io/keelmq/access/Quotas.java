@@ -91,10 +91,8 @@ public final class Quotas {
   private void each(ToLongFunction<QuotaUse> value, BiConsumer<Double, String[]> out) {
     all()
         .map(Meter::use)
-        .forEach(
-            use ->
-                out.accept(
-                    (double) value.applyAsLong(use),
-                    new String[] {use.getSubject(), use.getKind()}));
+        .forEach(use ->
+            out.accept(
+                (double) value.applyAsLong(use), new String[] {use.getSubject(), use.getKind()}));
   }
 }

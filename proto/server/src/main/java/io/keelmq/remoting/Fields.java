@@ -50,16 +50,15 @@ final class Fields extends AbstractMap<String, String> {
    */
   static Fields renamed(Map<String, String> fields, Map<String, String> newNames) {
     var copy = new Fields();
-    fields.forEach(
-        (name, value) -> {
-          String newName = newNames.getOrDefault(name, name);
-          int index = copy.indexOf(newName);
-          if (index < 0) {
-            copy.append(newName, value);
-          } else if (!newName.equals(name)) {
-            copy.texts[2 * index + 1] = value;
-          }
-        });
+    fields.forEach((name, value) -> {
+      String newName = newNames.getOrDefault(name, name);
+      int index = copy.indexOf(newName);
+      if (index < 0) {
+        copy.append(newName, value);
+      } else if (!newName.equals(name)) {
+        copy.texts[2 * index + 1] = value;
+      }
+    });
     return copy;
   }
 

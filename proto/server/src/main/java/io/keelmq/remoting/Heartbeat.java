@@ -89,13 +89,12 @@ public record Heartbeat(String clientId, List<String> producerGroups, List<Consu
   private static List<Subscription> subscriptions(
       Request request, String group, RemotingJson consumer) {
     return consumer.objects("subscriptionDataSet").stream()
-        .map(
-            each ->
-                new Subscription(
-                    request.scope().topic(each.text("topic")),
-                    each.findText("expressionType").filter(type -> !type.isEmpty()).orElse("TAG"),
-                    each.findText("subString").orElse("*"),
-                    number(each, "subVersion").orElse(0L)))
+        .map(each ->
+            new Subscription(
+                request.scope().topic(each.text("topic")),
+                each.findText("expressionType").filter(type -> !type.isEmpty()).orElse("TAG"),
+                each.findText("subString").orElse("*"),
+                number(each, "subVersion").orElse(0L)))
         .filter(
             each -> isPermitted(request, Need.topic(each.topic(), Action.SUB), each.topic(), group))
         .toList();
@@ -113,11 +112,10 @@ public record Heartbeat(String clientId, List<String> producerGroups, List<Consu
 
   private static String constant(RemotingJson json, String name, List<String> all, String absent) {
     return json.findScalar(name)
-        .map(
-            given ->
-                given.length() == 1 && Character.digit(given.charAt(0), all.size()) >= 0
-                    ? all.get(Integer.parseInt(given))
-                    : given)
+        .map(given ->
+            given.length() == 1 && Character.digit(given.charAt(0), all.size()) >= 0
+                ? all.get(Integer.parseInt(given))
+                : given)
         .orElse(absent);
   }
 

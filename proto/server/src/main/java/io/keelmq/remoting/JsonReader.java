@@ -138,14 +138,11 @@ final class JsonReader {
   }
 
   private void put(RemotingJson json, Object key, Object value) {
-    if (key instanceof String name) {
-      json.put(name, value);
-    } else if (key instanceof Long number) {
-      json.put(number, value);
-    } else if (key instanceof RemotingJson queue) {
-      json.put(MessageQueue.of(queue), value);
-    } else {
-      throw expected("a text, a whole number or a queue as the key");
+    switch (key) {
+      case String name -> json.put(name, value);
+      case Long number -> json.put(number, value);
+      case RemotingJson queue -> json.put(MessageQueue.of(queue), value);
+      case null, default -> throw expected("a text, a whole number or a queue as the key");
     }
   }
 

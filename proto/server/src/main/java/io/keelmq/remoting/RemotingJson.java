@@ -196,23 +196,17 @@ public final class RemotingJson {
   }
 
   static void write(StringBuilder out, Object value) {
-    if (value instanceof String text) {
-      quote(out, text);
-    } else if (value instanceof Number number) {
+    switch (value) {
+      case String text -> quote(out, text);
       // JSON has neither NaN nor infinity, and clients expect a number.
-      out.append(Double.isFinite(number.doubleValue()) ? number.toString() : "0");
-    } else if (value instanceof Boolean truth) {
-      out.append(truth);
-    } else if (value instanceof RemotingJson json) {
-      write(out, json.members);
-    } else if (value instanceof MessageQueue queue) {
-      write(out, queue.json());
-    } else if (value instanceof Map<?, ?> map) {
-      writeMembers(out, map);
-    } else if (value instanceof Collection<?> values) {
-      writeList(out, values);
-    } else {
-      throw new IllegalArgumentException("not a value of JSON: " + value);
+      case Number number ->
+          out.append(Double.isFinite(number.doubleValue()) ? number.toString() : "0");
+      case Boolean truth -> out.append(truth);
+      case RemotingJson json -> write(out, json.members);
+      case MessageQueue queue -> write(out, queue.json());
+      case Map<?, ?> map -> writeMembers(out, map);
+      case Collection<?> values -> writeList(out, values);
+      case null, default -> throw new IllegalArgumentException("not a value of JSON: " + value);
     }
   }
 

@@ -64,13 +64,11 @@ public enum ResolveNames {
     return new RouteShaper.Place(
         place.layout(),
         place.groups().stream()
-            .map(
-                group ->
-                    group.isStable()
-                        ? RouteShaper.Group.at(
-                            group.name(),
-                            applyToStable(group.replicas().get(0), names, caller.tls()))
-                        : resolve(group, names, usable))
+            .map(group ->
+                group.isStable()
+                    ? RouteShaper.Group.at(
+                        group.name(), applyToStable(group.replicas().get(0), names, caller.tls()))
+                    : resolve(group, names, usable))
             .toList());
   }
 

@@ -124,10 +124,9 @@ public final class RouteShaper {
     /** Whether a replica of each group is known. */
     public boolean isComplete() {
       return layout.groups().stream()
-          .allMatch(
-              name ->
-                  groups.stream()
-                      .anyMatch(group -> group.name().equals(name) && !group.replicas().isEmpty()));
+          .allMatch(name ->
+              groups.stream()
+                  .anyMatch(group -> group.name().equals(name) && !group.replicas().isEmpty()));
     }
 
     /**
@@ -244,14 +243,13 @@ public final class RouteShaper {
     Map<String, MessageQueue.Builder> brokers = brokers(topic, place, sdk, repeats);
     if (sdk == Sdk.NODE && (brokers.size() > 1 || !layout.takes(NODE_QUEUE))) {
       return brokers.entrySet().stream()
-          .map(
-              broker ->
-                  broker
-                      .getValue()
-                      .setId(NODE_QUEUE)
-                      .setPermission(
-                          permission(layout, !layout.openQueuesOf(broker.getKey()).isEmpty()))
-                      .build())
+          .map(broker ->
+              broker
+                  .getValue()
+                  .setId(NODE_QUEUE)
+                  .setPermission(
+                      permission(layout, !layout.openQueuesOf(broker.getKey()).isEmpty()))
+                  .build())
           .toList();
     }
     var queues = new ArrayList<MessageQueue>(layout.queues());

@@ -79,14 +79,13 @@ public final class HostNames {
 
   private void refresh(String name) {
     try {
-      lookups.execute(
-          () -> {
-            try {
-              dns.apply(name).ifPresent(address -> addresses.put(name, address));
-            } finally {
-              pending.remove(name);
-            }
-          });
+      lookups.execute(() -> {
+        try {
+          dns.apply(name).ifPresent(address -> addresses.put(name, address));
+        } finally {
+          pending.remove(name);
+        }
+      });
     } catch (RejectedExecutionException e) {
       pending.remove(name);
     }

@@ -120,12 +120,11 @@ final class HttpListener implements AutoCloseable {
   }
 
   private void accept(Channel channel) {
-    tls.ifPresent(
-        context -> {
-          SSLEngine engine = context.createSSLEngine();
-          engine.setUseClientMode(false);
-          channel.pipeline().addLast(new SslHandler(engine));
-        });
+    tls.ifPresent(context -> {
+      SSLEngine engine = context.createSSLEngine();
+      engine.setUseClientMode(false);
+      channel.pipeline().addLast(new SslHandler(engine));
+    });
     channel
         .pipeline()
         .addLast(

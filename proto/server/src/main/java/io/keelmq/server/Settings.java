@@ -92,10 +92,9 @@ public final class Settings {
       }
       given.put(argument.substring(0, equals).strip(), argument.substring(equals + 1).strip());
     }
-    file.ifPresent(
-        found ->
-            SettingsFile.read(found)
-                .forEach(line -> put(values, line.name(), line.text(), line.source())));
+    file.ifPresent(found ->
+        SettingsFile.read(found)
+            .forEach(line -> put(values, line.name(), line.text(), line.source())));
     // A shell removes quotes; compose files and service units may leave them.
     given.forEach(
         (name, text) -> put(values, name, SettingsFile.withoutQuotes(text), "command line"));
@@ -276,13 +275,12 @@ public final class Settings {
    */
   public String describe() {
     var text = new StringBuilder();
-    values.forEach(
-        (name, value) ->
-            text.append(text.isEmpty() ? "" : " ")
-                .append(name)
-                .append('=')
-                .append(value.text())
-                .append(value.source().equals("default") ? "" : "*"));
+    values.forEach((name, value) ->
+        text.append(text.isEmpty() ? "" : " ")
+            .append(name)
+            .append('=')
+            .append(value.text())
+            .append(value.source().equals("default") ? "" : "*"));
     return text.toString();
   }
 
@@ -303,13 +301,12 @@ public final class Settings {
   /** Every setting with its value, for operators. */
   public List<ServerProcess.Setting> list() {
     return values.entrySet().stream()
-        .map(
-            each ->
-                ServerProcess.Setting.newBuilder()
-                    .setKey(each.getKey())
-                    .setValue(each.getValue().text())
-                    .setIsDefault(each.getValue().source().equals("default"))
-                    .build())
+        .map(each ->
+            ServerProcess.Setting.newBuilder()
+                .setKey(each.getKey())
+                .setValue(each.getValue().text())
+                .setIsDefault(each.getValue().source().equals("default"))
+                .build())
         .toList();
   }
 }

@@ -110,11 +110,10 @@ public final class Shutdown {
    */
   public void onSignal() {
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              log.error("unexpected failure on thread {}", thread.getName(), failure);
-              exit(1, "unexpected failure: " + failure);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          log.error("unexpected failure on thread {}", thread.getName(), failure);
+          exit(1, "unexpected failure: " + failure);
+        });
     Runtime.getRuntime().addShutdownHook(new Thread(() -> exit(0, "signal"), "shutdown"));
   }
 

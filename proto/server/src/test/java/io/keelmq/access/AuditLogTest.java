@@ -50,7 +50,7 @@ class AuditLogTest {
     List<String> lines = lines();
     assertEquals(AuditLog.REFUSALS_PER_MINUTE + 1, lines.size());
     assertTrue(lines.get(AuditLog.REFUSALS_PER_CALLER).contains("user0"));
-    assertTrue(lines.get(lines.size() - 1).endsWith("\"skipped\":105}"), lines::toString);
+    assertTrue(lines.getLast().endsWith("\"skipped\":105}"), lines::toString);
   }
 
   @Test

@@ -72,7 +72,7 @@ class PeerHandshakeTest {
     var messages = new ArrayList<>(List.of(dialer.greeting()));
     for (PeerHandshake side : List.of(listener, dialer, listener, dialer)) {
       assertFalse(side.isDone());
-      messages.add(side.receive(messages.get(messages.size() - 1)));
+      messages.add(side.receive(messages.getLast()));
     }
     assertTrue(dialer.isDone() && listener.isDone());
     return messages.subList(0, 4);

@@ -25,7 +25,8 @@ class RemotingJsonTest {
 
     assertEquals(
         """
-        {"brokerAddrs":{0:"h:1"},"offsetTable":{{"brokerName":"b","queueId":3,"topic":"t"}:17}}""",
+        {"brokerAddrs":{0:"h:1"},"offsetTable":{{"brokerName":"b","queueId":3,"topic":"t"}:17}}\
+        """,
         json.toString());
     RemotingJson read = RemotingJson.parse(json.bytes());
     assertEquals("h:1", read.object("brokerAddrs").text(0));
@@ -67,6 +68,7 @@ class RemotingJsonTest {
         "{\"a\":\"\\u12\"}",
         "{\"a\":99999999999999999999}",
         "{\"a\":1,2:3}",
+        "{null:1}",
         "{true:1}"
       })
   void refusesMalformedText(String text) {

@@ -46,12 +46,11 @@ class RouteShaperTest {
   /** Queues as {@code number@group}, those that take no messages with a minus sign after it. */
   private static String text(List<MessageQueue> queues) {
     return queues.stream()
-        .map(
-            queue ->
-                queue.getId()
-                    + "@"
-                    + queue.getBroker().getName()
-                    + (queue.getPermission() == Permission.READ ? "-" : ""))
+        .map(queue ->
+            queue.getId()
+                + "@"
+                + queue.getBroker().getName()
+                + (queue.getPermission() == Permission.READ ? "-" : ""))
         .collect(Collectors.joining(" "));
   }
 
@@ -82,13 +81,12 @@ class RouteShaperTest {
 
   private static String lanes(Stream<MessageQueue> entries) {
     return entries
-        .map(
-            queue ->
-                queue.getBroker().getName()
-                    + "="
-                    + addresses(queue.getBroker().getEndpoints()).stream()
-                        .map(address -> address.replaceAll(".*\\.|:8081", ""))
-                        .collect(Collectors.joining()))
+        .map(queue ->
+            queue.getBroker().getName()
+                + "="
+                + addresses(queue.getBroker().getEndpoints()).stream()
+                    .map(address -> address.replaceAll(".*\\.|:8081", ""))
+                    .collect(Collectors.joining()))
         .collect(Collectors.joining(" "));
   }
 

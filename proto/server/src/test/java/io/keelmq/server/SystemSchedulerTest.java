@@ -22,11 +22,10 @@ class SystemSchedulerTest {
     ExecutorService watchdog = scheduler.timer("watchdog");
     try {
       var begun = new CompletableFuture<Void>();
-      pool.execute(
-          () -> {
-            begun.complete(null);
-            disk.join();
-          });
+      pool.execute(() -> {
+        begun.complete(null);
+        disk.join();
+      });
       begun.join();
       List.of(pool, timer).forEach(executor -> executor.execute(disk::join));
 

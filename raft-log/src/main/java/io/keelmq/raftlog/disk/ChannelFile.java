@@ -47,11 +47,10 @@ final class ChannelFile implements DiskFile {
   @Override
   public int read(ByteBuffer target, long position) throws IOException {
     int start = target.position();
-    return shielded(
-        channel -> {
-          fill(channel, target.position(start), position);
-          return target.position() - start;
-        });
+    return shielded(channel -> {
+      fill(channel, target.position(start), position);
+      return target.position() - start;
+    });
   }
 
   @Override
@@ -129,6 +128,7 @@ final class ChannelFile implements DiskFile {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private synchronized void reopen(FileChannel broken) throws IOException {
     if (closed) {
       throw new ClosedChannelException();

@@ -148,18 +148,17 @@ public final class OpenFiles {
     List<Open> idle = new ArrayList<>();
     files
         .entrySet()
-        .removeIf(
-            entry -> {
-              Open open = entry.getValue();
-              if (!which.test(entry.getKey())) {
-                return false;
-              }
-              open.kept = false;
-              if (open.readers == 0) {
-                idle.add(open);
-              }
-              return true;
-            });
+        .removeIf(entry -> {
+          Open open = entry.getValue();
+          if (!which.test(entry.getKey())) {
+            return false;
+          }
+          open.kept = false;
+          if (open.readers == 0) {
+            idle.add(open);
+          }
+          return true;
+        });
     return idle;
   }
 

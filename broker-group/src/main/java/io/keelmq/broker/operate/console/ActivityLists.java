@@ -120,15 +120,12 @@ final class ActivityLists {
     Stream<Backlog> unused =
         all.getConsumerGroupsList().stream()
             .filter(group -> !used.contains(group.getConsumerGroup()))
-            .map(
-                group ->
-                    Backlog.newBuilder()
-                        .setConsumerGroup(group.getConsumerGroup())
-                        .setTrend(
-                            group.getPaused()
-                                ? Backlog.Trend.PAUSED
-                                : Backlog.Trend.TREND_UNSPECIFIED)
-                        .build());
+            .map(group ->
+                Backlog.newBuilder()
+                    .setConsumerGroup(group.getConsumerGroup())
+                    .setTrend(
+                        group.getPaused() ? Backlog.Trend.PAUSED : Backlog.Trend.TREND_UNSPECIFIED)
+                    .build());
     return lists(
         new Part<>(List.of(), 0, 0),
         chosen(

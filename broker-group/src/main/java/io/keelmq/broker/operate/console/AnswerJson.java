@@ -74,23 +74,20 @@ final class AnswerJson {
     }
 
     private void value(JsonWriter out, Object value) throws IOException {
-      if (value instanceof Number number) {
-        out.value(number);
-      } else if (value instanceof Boolean flag) {
-        out.value(flag);
-      } else if (value instanceof Message message) {
-        write(out, message);
-      } else if (value instanceof ByteString bytes) {
-        out.value(Base64.getEncoder().encodeToString(bytes.toByteArray()));
-      } else if (value instanceof List<?> list) {
-        out.beginArray();
-        for (Object each : list) {
-          value(out, each);
+      switch (value) {
+        case Number number -> out.value(number);
+        case Boolean flag -> out.value(flag);
+        case Message message -> write(out, message);
+        case ByteString bytes -> out.value(Base64.getEncoder().encodeToString(bytes.toByteArray()));
+        case List<?> list -> {
+          out.beginArray();
+          for (Object each : list) {
+            value(out, each);
+          }
+          out.endArray();
         }
-        out.endArray();
-      } else {
         // Text, or the name of an enum's value.
-        out.value(value.toString());
+        default -> out.value(value.toString());
       }
     }
   }

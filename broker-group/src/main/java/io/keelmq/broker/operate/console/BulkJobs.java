@@ -215,10 +215,9 @@ final class BulkJobs {
     BulkRun.Progress now = job.work.run().progress();
     String firstFailure =
         now.firstFailure()
-            .map(
-                first ->
-                    "Queue %d, offset %d: %s"
-                        .formatted(first.queue(), first.offset(), first.cause().getMessage()))
+            .map(first ->
+                "Queue %d, offset %d: %s"
+                    .formatted(first.queue(), first.offset(), first.cause().getMessage()))
             .orElse("");
     return new Report(
         job.id,

@@ -92,9 +92,8 @@ record ConsumerGroupCalls(Supplier<KeelClient> client, InstantSource wall) {
         SeekOffsetsRequest.newBuilder()
             .setConsumerGroup(given.text("group"))
             .setTopic(given.text("topic"));
-    offsets.forEach(
-        (queue, offset) ->
-            seek.addTargetsBuilder().setQueue(queue).getFromBuilder().setOffset(offset));
+    offsets.forEach((queue, offset) ->
+        seek.addTargetsBuilder().setQueue(queue).getFromBuilder().setOffset(offset));
     var answer =
         new HashMap<>(ConsoleQueries.counted(() -> client.get().inspector().preview(seek.build())));
     answer.put("offsets", offsets);

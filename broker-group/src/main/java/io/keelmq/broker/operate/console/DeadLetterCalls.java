@@ -71,12 +71,11 @@ record DeadLetterCalls(Supplier<KeelClient> client) {
   static Selection selection(String topic, Arguments given) {
     List<Selection.Range> ranges =
         given.objects("ranges").stream()
-            .map(
-                range ->
-                    new Selection.Range(
-                        (int) range.number("queue", Integer.MAX_VALUE),
-                        range.number("fromOffset", Long.MAX_VALUE),
-                        range.number("toOffset", Long.MAX_VALUE)))
+            .map(range ->
+                new Selection.Range(
+                    (int) range.number("queue", Integer.MAX_VALUE),
+                    range.number("fromOffset", Long.MAX_VALUE),
+                    range.number("toOffset", Long.MAX_VALUE)))
             .toList();
     if (ranges.isEmpty() || ranges.size() > MAX_RANGES) {
       throw new HttpRefusal(400, "ranges: expected 1 to " + MAX_RANGES);

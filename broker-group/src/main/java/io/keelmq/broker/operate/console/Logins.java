@@ -73,15 +73,13 @@ final class Logins {
   synchronized Optional<Account> userOf(String token) {
     return Optional.ofNullable(sessions.get(token))
         .filter(session -> nanos.getAsLong() - session.sinceNanos() < SESSION.toNanos())
-        .flatMap(
-            session ->
-                accounts
-                    .logIn(session.user(), session.secret())
-                    .filter(
-                        user ->
-                            session
-                                .storedSecret()
-                                .equals(accounts.storedForm(session.user(), session.secret()))));
+        .flatMap(session ->
+            accounts
+                .logIn(session.user(), session.secret())
+                .filter(user ->
+                    session
+                        .storedSecret()
+                        .equals(accounts.storedForm(session.user(), session.secret()))));
   }
 
   synchronized void close(String token) {

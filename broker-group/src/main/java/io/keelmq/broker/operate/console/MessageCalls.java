@@ -79,11 +79,10 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
     given
         .typed("delay", "Delay", Quantities::durationOrSeconds)
         .map(delay -> wall.millis() + delay.toMillis())
-        .ifPresent(
-            dueMillis -> {
-              request.setDeliverAtMillis(dueMillis);
-              message.setDueMillis(dueMillis);
-            });
+        .ifPresent(dueMillis -> {
+          request.setDeliverAtMillis(dueMillis);
+          message.setDueMillis(dueMillis);
+        });
     return send(request, message);
   }
 

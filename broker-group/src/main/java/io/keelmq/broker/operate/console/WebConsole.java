@@ -117,11 +117,9 @@ public final class WebConsole implements OpsServer.Pages, AutoCloseable {
           413, "A request has at most " + Sizes.text(HttpCall.MAX_BODY_BYTES) + ".");
     }
     try {
-      threads.execute(
-          () ->
-              answer(
-                  http,
-                  () -> call.apply(Arguments.parse(new String(body, StandardCharsets.UTF_8)))));
+      threads.execute(() ->
+          answer(
+              http, () -> call.apply(Arguments.parse(new String(body, StandardCharsets.UTF_8)))));
     } catch (RejectedExecutionException e) {
       throw new HttpRefusal(503, "The console is busy. Try again shortly.");
     }

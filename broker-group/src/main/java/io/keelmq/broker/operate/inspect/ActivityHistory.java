@@ -51,10 +51,9 @@ final class ActivityHistory {
     long step = nowMillis / STEP_MILLIS;
     // Every step gets a sample, so that those of several groups add up. The clock may have gone
     // back.
-    samples.removeIf(
-        old ->
-            old.getTimeMillis() / STEP_MILLIS >= step
-                || old.getTimeMillis() / STEP_MILLIS <= step - MAX_SAMPLES);
+    samples.removeIf(old ->
+        old.getTimeMillis() / STEP_MILLIS >= step
+            || old.getTimeMillis() / STEP_MILLIS <= step - MAX_SAMPLES);
     for (long next = samples.isEmpty() ? step : samples.getLast().getTimeMillis() / STEP_MILLIS + 1;
         next <= step;
         next++) {

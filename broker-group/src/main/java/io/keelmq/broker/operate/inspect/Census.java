@@ -151,21 +151,16 @@ final class Census {
   /** Since the last call. What is new in that time has no flow yet. */
   Flow takeFlow() {
     var flow = new Flow(new HashMap<>(), new HashMap<>());
-    topicsBefore.forEach(
-        (id, before) ->
-            topic(id)
-                .ifPresent(
-                    now ->
-                        flow.stored()
-                            .put(id, Math.max(0, now.stored() - before.orElse(now).stored()))));
-    pairsBefore.forEach(
-        (pair, before) ->
-            pair(pair)
-                .ifPresent(
-                    now -> {
-                      OfPair from = before.filter(old -> old.epoch() == now.epoch()).orElse(now);
-                      flow.consumed().put(pair, Math.max(0, now.consumed() - from.consumed()));
-                    }));
+    topicsBefore.forEach((id, before) ->
+        topic(id)
+            .ifPresent(now ->
+                flow.stored().put(id, Math.max(0, now.stored() - before.orElse(now).stored()))));
+    pairsBefore.forEach((pair, before) ->
+        pair(pair)
+            .ifPresent(now -> {
+              OfPair from = before.filter(old -> old.epoch() == now.epoch()).orElse(now);
+              flow.consumed().put(pair, Math.max(0, now.consumed() - from.consumed()));
+            }));
     topicsBefore.clear();
     pairsBefore.clear();
     return flow;
@@ -263,13 +258,12 @@ final class Census {
   private void countPair(StateView state, Pair pair) {
     Optional<OfPair> now =
         Optional.ofNullable(groups.get(pair.groupId()))
-            .flatMap(
-                group ->
-                    state
-                        .topic(pair.topicId())
-                        .map(topic -> QueueLag.ofConsumedOrImported(state, group, topic))
-                        .filter(lags -> !lags.isEmpty())
-                        .map(lags -> Counting.pair(state, group, lags)));
+            .flatMap(group ->
+                state
+                    .topic(pair.topicId())
+                    .map(topic -> QueueLag.ofConsumedOrImported(state, group, topic))
+                    .filter(lags -> !lags.isEmpty())
+                    .map(lags -> Counting.pair(state, group, lags)));
     Optional<OfPair> before = set(pairs, pair, now);
     pairsBefore.putIfAbsent(pair, before);
     lag += lagOf(now) - lagOf(before);

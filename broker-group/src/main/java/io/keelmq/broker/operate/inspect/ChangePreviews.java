@@ -115,14 +115,13 @@ final class ChangePreviews {
     for (StateRecords.ConsumerGroup group : state.consumerGroups()) {
       long unconsumed =
           QueueLag.ofConsumedOrImported(state, group, topic).stream()
-              .mapToLong(
-                  lag -> {
-                    long first = newFirsts.getOrDefault(lag.progress().queue(), 0L);
-                    var at = new Subscription(topic.id(), group.id(), lag.progress().queue());
-                    return lag.lagBefore(first)
-                        + state.importedRetriesBefore(at, first)
-                        + (dropsRetries ? lag.retriesBefore(first) : 0);
-                  })
+              .mapToLong(lag -> {
+                long first = newFirsts.getOrDefault(lag.progress().queue(), 0L);
+                var at = new Subscription(topic.id(), group.id(), lag.progress().queue());
+                return lag.lagBefore(first)
+                    + state.importedRetriesBefore(at, first)
+                    + (dropsRetries ? lag.retriesBefore(first) : 0);
+              })
               .sum();
       if (unconsumed > 0) {
         loss.putUnconsumed(group.name(), unconsumed);

@@ -129,18 +129,17 @@ final class ConsumerHealth {
     }
     return counts.entrySet().stream()
         .filter(count -> count.getValue() > 0)
-        .map(
-            count ->
-                Problem.newBuilder()
-                    .setCause(count.getKey())
-                    .setCount(count.getValue())
-                    .addAllReasonsValue(
-                        count.getKey() == Cause.DEAD_LETTERS_GROW
-                            ? recentReasons(nowMillis)
-                            : List.of())
-                    .setTopic(backlog.getTopic())
-                    .setConsumerGroup(backlog.getConsumerGroup())
-                    .build())
+        .map(count ->
+            Problem.newBuilder()
+                .setCause(count.getKey())
+                .setCount(count.getValue())
+                .addAllReasonsValue(
+                    count.getKey() == Cause.DEAD_LETTERS_GROW
+                        ? recentReasons(nowMillis)
+                        : List.of())
+                .setTopic(backlog.getTopic())
+                .setConsumerGroup(backlog.getConsumerGroup())
+                .build())
         .toList();
   }
 

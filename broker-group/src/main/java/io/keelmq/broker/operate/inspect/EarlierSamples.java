@@ -50,8 +50,7 @@ final class EarlierSamples {
 
   private static boolean isShort(List<ActivitySample> series) {
     return !series.isEmpty()
-        && series.get(series.size() - 1).getTimeMillis() - series.get(0).getTimeMillis()
-            < WHOLE_MILLIS;
+        && series.getLast().getTimeMillis() - series.get(0).getTimeMillis() < WHOLE_MILLIS;
   }
 
   private static Activity merge(Activity own, Activity other) {

@@ -105,12 +105,11 @@ record EndedMessages(ServerContext context, DeliveryHistory history) {
       long millis = timeline.clockMillis(entry.getEvent().getTimeMillis());
       state
           .topic(entry.getTopicId())
-          .ifPresent(
-              topic ->
-                  answer.addMessages(
-                      entry.getEnded().toBuilder()
-                          .setTopic(topic.name())
-                          .setEnding(entry.getEvent().toBuilder().setTimeMillis(millis))));
+          .ifPresent(topic ->
+              answer.addMessages(
+                  entry.getEnded().toBuilder()
+                      .setTopic(topic.name())
+                      .setEnding(entry.getEvent().toBuilder().setTimeMillis(millis))));
     }
     found.fromMillis().ifPresent(millis -> answer.setFromMillis(timeline.clockMillis(millis)));
     return answer.build();

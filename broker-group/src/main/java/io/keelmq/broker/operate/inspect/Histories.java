@@ -57,17 +57,16 @@ final class Histories {
       return;
     }
     for (var all : List.of(stored.values(), consumed.values(), lags.values())) {
-      all.forEach(
-          series -> {
-            if (next < step || next - step >= STEPS) {
-              Arrays.fill(series, 0);
-            } else {
-              // Steps without a count keep the last value.
-              for (long skipped = step + 1; skipped <= next; skipped++) {
-                series[slot(skipped)] = series[slot(step)];
-              }
-            }
-          });
+      all.forEach(series -> {
+        if (next < step || next - step >= STEPS) {
+          Arrays.fill(series, 0);
+        } else {
+          // Steps without a count keep the last value.
+          for (long skipped = step + 1; skipped <= next; skipped++) {
+            series[slot(skipped)] = series[slot(step)];
+          }
+        }
+      });
     }
     firstStep = next < step || next - step >= STEPS ? next : firstStep;
     step = next;
@@ -82,11 +81,10 @@ final class Histories {
         all.computeIfAbsent(key, first -> new float[STEPS]);
       }
     }
-    all.forEach(
-        (key, series) -> {
-          double before = series[slot(step)];
-          series[slot(step)] = (float) (before + (values.applyAsDouble(key) - before) / counts);
-        });
+    all.forEach((key, series) -> {
+      double before = series[slot(step)];
+      series[slot(step)] = (float) (before + (values.applyAsDouble(key) - before) / counts);
+    });
   }
 
   private static int slot(long step) {

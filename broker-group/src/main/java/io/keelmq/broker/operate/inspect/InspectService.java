@@ -74,11 +74,10 @@ final class InspectService extends InspectGrpc.InspectImplBase {
       AtLeader<Activity> own =
           context.atReadPoint(done -> queue(isLate -> group.activity(request), done));
       AtLeader<Activity> whole =
-          own.then(
-              activity ->
-                  done ->
-                      EarlierSamples.addTo(activity, request, context)
-                          .thenAccept(all -> done.accept(new Answer.Final<>(all))));
+          own.then(activity ->
+              done ->
+                  EarlierSamples.addTo(activity, request, context)
+                      .thenAccept(all -> done.accept(new Answer.Final<>(all))));
       LeaderCall.start(context, InspectGrpc.getGetActivityMethod(), request, whole, caller);
     }
   }

@@ -116,15 +116,14 @@ public final class Inspections implements Function<GrpcServers.Shared, GrpcServe
     indexCreditNanos = Math.min(allowed, indexCreditNanos + allowed);
     var inTurn = new ArrayList<>(groups);
     Collections.rotate(inTurn, ticks++);
-    inTurn.forEach(
-        group ->
-            attempt(
-                group,
-                () -> {
-                  group.record();
-                  group.sample();
-                  index(group);
-                }));
+    inTurn.forEach(group ->
+        attempt(
+            group,
+            () -> {
+              group.record();
+              group.sample();
+              index(group);
+            }));
   }
 
   private void index(ReplicaInspection group) {
@@ -170,9 +169,8 @@ public final class Inspections implements Function<GrpcServers.Shared, GrpcServe
           leaders()
               .filter(group -> group.context().group().equals(brokerGroup))
               .flatMap(group -> group.backlogs().stream())
-              .forEach(
-                  each ->
-                      lags.put(List.of(each.getConsumerGroup(), each.getTopic()), each.getLag()));
+              .forEach(each ->
+                  lags.put(List.of(each.getConsumerGroup(), each.getTopic()), each.getLag()));
           lags.forEach((names, lag) -> callback.call(lag, names.get(0), names.get(1)));
         },
         "group",

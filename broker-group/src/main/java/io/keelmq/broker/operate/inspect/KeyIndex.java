@@ -131,9 +131,8 @@ final class KeyIndex {
     state
         .changes()
         .subjectsAfter(changesPosition)
-        .map(
-            all ->
-                all.stream().filter(each -> each.groupId() == 0).map(ChangedRows.Subject::topicId))
+        .map(all ->
+            all.stream().filter(each -> each.groupId() == 0).map(ChangedRows.Subject::topicId))
         .orElseGet(() -> state.topics().stream().map(Topic::id))
         .forEach(topics::add);
     changesPosition = next;

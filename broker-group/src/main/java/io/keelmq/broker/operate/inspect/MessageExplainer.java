@@ -90,12 +90,11 @@ final class MessageExplainer {
         (offset < 0
                 ? Optional.<StoredRun>empty()
                 : RunRecords.runAt(state, topic.id(), queue, offset))
-            .orElseThrow(
-                () ->
-                    new ReadStarts.InvalidRequest(
-                        Code.OFFSET_OUT_OF_RANGE,
-                        "queue %d has no message at offset %d: it is not stored yet, or it was deleted"
-                            .formatted(queue, offset)));
+            .orElseThrow(() ->
+                new ReadStarts.InvalidRequest(
+                    Code.OFFSET_OUT_OF_RANGE,
+                    "queue %d has no message at offset %d: it is not stored yet, or it was deleted"
+                        .formatted(queue, offset)));
     var records = new RunRecords(replica.log());
     records.seek(run, offset);
     this.record = records.next();
@@ -282,11 +281,10 @@ final class MessageExplainer {
     }
     Optional<List<GroupMember>> connected =
         Optional.ofNullable(members.get(group.name()))
-            .map(
-                all ->
-                    all.getMembersList().stream()
-                        .filter(member -> isRetry || member.getTopic().equals(topic.name()))
-                        .toList());
+            .map(all ->
+                all.getMembersList().stream()
+                    .filter(member -> isRetry || member.getTopic().equals(topic.name()))
+                    .toList());
     return connected
         .filter(any -> !isRetry)
         .flatMap(all -> unwanted(all, committed > offset))
@@ -298,11 +296,10 @@ final class MessageExplainer {
   private Optional<MessageStanding.Builder> unwanted(List<GroupMember> connected, boolean isPast) {
     List<FilterText> filters =
         connected.stream()
-            .map(
-                member ->
-                    new FilterText(
-                        member.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG,
-                        member.getFilter()))
+            .map(member ->
+                new FilterText(
+                    member.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG,
+                    member.getFilter()))
             .distinct()
             .limit(Limits.MAX_FILTERS_PER_GROUP)
             .toList();
@@ -358,20 +355,15 @@ final class MessageExplainer {
     return state
         .lock(group.name(), topic.name(), queue)
         .filter(lock -> lock.deadlineMillis() > state.applied().timeMillis())
-        .map(
-            lock ->
-                standing(
-                    first == offset ? State.LEASED : State.MESSAGE_GROUP_LOCKED,
-                    waits
-                        + " Client "
-                        + lock.owner().clientId()
-                        + " consumes that queue in order."))
-        .orElseGet(
-            () ->
-                standing(
-                    State.QUEUED,
-                    waits
-                        + " A consumer may have processed it already, because commits follow later."));
+        .map(lock ->
+            standing(
+                first == offset ? State.LEASED : State.MESSAGE_GROUP_LOCKED,
+                waits + " Client " + lock.owner().clientId() + " consumes that queue in order."))
+        .orElseGet(() ->
+            standing(
+                State.QUEUED,
+                waits
+                    + " A consumer may have processed it already, because commits follow later."));
   }
 
   private static MessageStanding.Builder sentBack(ConsumerGroup group, RetryView.Standing retry) {
@@ -488,10 +480,9 @@ final class MessageExplainer {
                 at,
                 cursor.generation(),
                 batch -> batch.deadlineMillis() != 0 && !batch.clientId().isEmpty())
-            .map(
-                open ->
-                    " Client %s has not acknowledged offset %d."
-                        .formatted(open.batch().clientId(), open.batch().offsets().first()))
+            .map(open ->
+                " Client %s has not acknowledged offset %d."
+                    .formatted(open.batch().clientId(), open.batch().offsets().first()))
             .orElse("");
     return queued(
         group,
@@ -513,15 +504,14 @@ final class MessageExplainer {
     return unordered.stream()
         .findFirst()
         .filter(oldest -> !oldest.batch().offsets().contains(offset))
-        .map(
-            oldest ->
-                standing(
-                    State.MESSAGE_GROUP_LOCKED,
-                    "Its queue waits for the message at offset %d, which the group reached below feature level %d. About that message: %s"
-                        .formatted(
-                            oldest.batch().offsets().first(),
-                            Feature.QUEUE_ORDER.level(),
-                            inBatch(group, oldest).getReason())));
+        .map(oldest ->
+            standing(
+                State.MESSAGE_GROUP_LOCKED,
+                "Its queue waits for the message at offset %d, which the group reached below feature level %d. About that message: %s"
+                    .formatted(
+                        oldest.batch().offsets().first(),
+                        Feature.QUEUE_ORDER.level(),
+                        inBatch(group, oldest).getReason())));
   }
 
   private EarlierMessages.Builder awaits(ConsumerGroup group) {
@@ -537,12 +527,11 @@ final class MessageExplainer {
     }
     Spread spread = topic.spread().get();
     return spread.before(queue).stream()
-        .flatMap(
-            before ->
-                spread
-                    .groupOf(before)
-                    .map(home -> "queue %d of broker group %s".formatted(before, home))
-                    .stream())
+        .flatMap(before ->
+            spread
+                .groupOf(before)
+                .map(home -> "queue %d of broker group %s".formatted(before, home))
+                .stream())
         .toList();
   }
 

@@ -384,12 +384,11 @@ final class MessageSearch {
     FoundMessage.Builder found = found(record, at.queue(), at.run()).setOffset(offset);
     at.run()
         .source()
-        .ifPresent(
-            source ->
-                found.setSource(
-                    ReplyMapper.source(
-                        source.plus(offset - at.run().firstOffset()),
-                        state.topic(source.topicId()).map(Topic::name).orElse(""))));
+        .ifPresent(source ->
+            found.setSource(
+                ReplyMapper.source(
+                    source.plus(offset - at.run().firstOffset()),
+                    state.topic(source.topicId()).map(Topic::name).orElse(""))));
     return found.build();
   }
 

@@ -193,11 +193,10 @@ final class ReplicaInspection {
     if (now.isLeader() && now.term() == step.entry().term()) {
       state
           .topic(step.at().topicId())
-          .flatMap(
-              topic ->
-                  state
-                      .consumerGroup(step.at().groupId())
-                      .map(group -> new Traffic.Key(topic.name(), group.name())))
+          .flatMap(topic ->
+              state
+                  .consumerGroup(step.at().groupId())
+                  .map(group -> new Traffic.Key(topic.name(), group.name())))
           .ifPresent(key -> context.port().traffic().deadLettered(key, step.offsets().size()));
     }
   }
@@ -256,22 +255,20 @@ final class ReplicaInspection {
     if (!request.getTopic().isEmpty()) {
       state
           .topic(request.getTopic())
-          .ifPresent(
-              topic ->
-                  activity.addAllHistory(
-                      activityHistory.history(
-                          Set.of(topic.id()), pair -> pair.topicId() == topic.id())));
+          .ifPresent(topic ->
+              activity.addAllHistory(
+                  activityHistory.history(
+                      Set.of(topic.id()), pair -> pair.topicId() == topic.id())));
     } else if (!request.getConsumerGroup().isEmpty()) {
       state
           .consumerGroup(request.getConsumerGroup())
-          .ifPresent(
-              group ->
-                  activity.addAllHistory(
-                      activityHistory.history(
-                          state.consumedTopics(group).stream()
-                              .map(Topic::id)
-                              .collect(Collectors.toSet()),
-                          pair -> pair.groupId() == group.id())));
+          .ifPresent(group ->
+              activity.addAllHistory(
+                  activityHistory.history(
+                      state.consumedTopics(group).stream()
+                          .map(Topic::id)
+                          .collect(Collectors.toSet()),
+                      pair -> pair.groupId() == group.id())));
     }
     return activity.build();
   }
@@ -313,70 +310,68 @@ final class ReplicaInspection {
     var activity = Activity.newBuilder();
     now.next().ifPresent(activity::setNext);
     sorted(now.topics(), counted -> counted.activity().getTopic())
-        .forEach(
-            (id, counted) -> {
-              TopicActivity topic = counted.activity();
-              activity.addTopics(
-                  topic.toBuilder().setStoredPerSecond(activityHistory.storedPerSecond(id)));
-              if (topic.getHalf() > 0 && nowMillis - topic.getOldestHalfMillis() > ageMillis) {
-                activity.addProblems(
-                    Problem.newBuilder()
-                        .setCause(Problem.Cause.TRANSACTION_UNDECIDED)
-                        .setTopic(topic.getTopic())
-                        .setCount(topic.getHalf()));
-              }
-            });
+        .forEach((id, counted) -> {
+          TopicActivity topic = counted.activity();
+          activity.addTopics(
+              topic.toBuilder().setStoredPerSecond(activityHistory.storedPerSecond(id)));
+          if (topic.getHalf() > 0 && nowMillis - topic.getOldestHalfMillis() > ageMillis) {
+            activity.addProblems(
+                Problem.newBuilder()
+                    .setCause(Problem.Cause.TRANSACTION_UNDECIDED)
+                    .setTopic(topic.getTopic())
+                    .setCount(topic.getHalf()));
+          }
+        });
     sorted(now.groups(), StateRecords.ConsumerGroup::name)
         .values()
         .forEach(group -> activity.addConsumerGroups(ReplyMapper.group(group)));
     sorted(now.pairs(), counted -> counted.group().name())
-        .forEach(
-            (pair, counted) -> {
-              ConsumerHealth its = health.getOrDefault(pair, new ConsumerHealth());
-              int members = shared.planners().memberCount(pair.groupId(), pair.topicId());
-              // Only a consumer makes the leader ask the earlier queues. Without one, they may be
-              // consumed.
-              long unread = members > 0 ? counted.moved().unread() : 0;
-              Backlog.Builder figures =
-                  activityHistory
-                      .withRates(pair, counted.backlog())
-                      .setReady(counted.backlog().getReady() - unread)
-                      .setBlocked(counted.backlog().getBlocked() + unread)
-                      .setLagMillis(Math.max(0, nowMillis - counted.oldestMillis()))
-                      .setMembers(members)
-                      .setAcknowledgedMillis(its.acknowledgedMillis());
-              Backlog backlog = Activities.withTrend(figures, counted.group().paused());
-              activity.addBacklogs(backlog);
-              ConsumerHealth.ofTrend(backlog, ageMillis).ifPresent(activity::addProblems);
-              long lost = counted.missed().recentLosses(logTimeMillis);
-              if (lost > 0) {
-                activity
-                    .addProblemsBuilder()
-                    .setCause(Problem.Cause.MESSAGES_LOST)
-                    .setTopic(backlog.getTopic())
-                    .setConsumerGroup(backlog.getConsumerGroup())
-                    .setCount(lost);
-              }
-              if (counted.group().kind() == ConsumptionKind.LEASE
-                  && isSettled
-                  && !counted.group().paused()) {
-                its.problems(
-                        backlog,
-                        counted.owned(),
-                        counted.moved().blocked() + unread,
-                        nowMillis,
-                        ageMillis)
-                    .forEach(problem -> activity.addProblems(withBlocker(problem, counted)));
-              }
-              if (ignoresOrder(counted.group(), census.topic(pair.topicId()))) {
-                activity
-                    .addProblemsBuilder()
-                    .setCause(Problem.Cause.GROUP_NOT_FIFO)
-                    .setTopic(backlog.getTopic())
-                    .setConsumerGroup(backlog.getConsumerGroup())
-                    .setCount(1);
-              }
-            });
+        .forEach((pair, counted) -> {
+          ConsumerHealth its = health.getOrDefault(pair, new ConsumerHealth());
+          int members = shared.planners().memberCount(pair.groupId(), pair.topicId());
+          // Only a consumer makes the leader ask the earlier queues. Without one, they may be
+          // consumed.
+          long unread = members > 0 ? counted.moved().unread() : 0;
+          Backlog.Builder figures =
+              activityHistory
+                  .withRates(pair, counted.backlog())
+                  .setReady(counted.backlog().getReady() - unread)
+                  .setBlocked(counted.backlog().getBlocked() + unread)
+                  .setLagMillis(Math.max(0, nowMillis - counted.oldestMillis()))
+                  .setMembers(members)
+                  .setAcknowledgedMillis(its.acknowledgedMillis());
+          Backlog backlog = Activities.withTrend(figures, counted.group().paused());
+          activity.addBacklogs(backlog);
+          ConsumerHealth.ofTrend(backlog, ageMillis).ifPresent(activity::addProblems);
+          long lost = counted.missed().recentLosses(logTimeMillis);
+          if (lost > 0) {
+            activity
+                .addProblemsBuilder()
+                .setCause(Problem.Cause.MESSAGES_LOST)
+                .setTopic(backlog.getTopic())
+                .setConsumerGroup(backlog.getConsumerGroup())
+                .setCount(lost);
+          }
+          if (counted.group().kind() == ConsumptionKind.LEASE
+              && isSettled
+              && !counted.group().paused()) {
+            its.problems(
+                    backlog,
+                    counted.owned(),
+                    counted.moved().blocked() + unread,
+                    nowMillis,
+                    ageMillis)
+                .forEach(problem -> activity.addProblems(withBlocker(problem, counted)));
+          }
+          if (ignoresOrder(counted.group(), census.topic(pair.topicId()))) {
+            activity
+                .addProblemsBuilder()
+                .setCause(Problem.Cause.GROUP_NOT_FIFO)
+                .setTopic(backlog.getTopic())
+                .setConsumerGroup(backlog.getConsumerGroup())
+                .setCount(1);
+          }
+        });
     return activity;
   }
 
@@ -409,12 +404,11 @@ final class ReplicaInspection {
     PullingMembers pulling = context.port().clients().pulling();
 
     pulling.problems().stream()
-        .filter(
-            problem ->
-                state
-                    .consumerGroup(problem.getConsumerGroup())
-                    .filter(StateRecords.ConsumerGroup::paused)
-                    .isEmpty())
+        .filter(problem ->
+            state
+                .consumerGroup(problem.getConsumerGroup())
+                .filter(StateRecords.ConsumerGroup::paused)
+                .isEmpty())
         .forEach(activity::addProblems);
     List<Backlog> counts = pulling.counts();
     if (counts.isEmpty()) {

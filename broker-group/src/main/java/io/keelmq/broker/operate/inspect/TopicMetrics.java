@@ -236,11 +236,10 @@ final class TopicMetrics {
         (one, other) -> one.toBuilder().setCount(one.getCount() + other.getCount()).build());
     List<TopicActivity> topics =
         activity.getTopicsList().stream()
-            .filter(
-                each ->
-                    each.getDelayed() + each.getHalf() > 0
-                        || Set.of(TopicType.DELAY, TopicType.TRANSACTION, TopicType.MIXED)
-                            .contains(each.getType()))
+            .filter(each ->
+                each.getDelayed() + each.getHalf() > 0
+                    || Set.of(TopicType.DELAY, TopicType.TRANSACTION, TopicType.MIXED)
+                        .contains(each.getType()))
             .sorted(Comparator.comparingLong(each -> -each.getDelayed() - each.getHalf()))
             .toList();
     gauges(
@@ -279,12 +278,10 @@ final class TopicMetrics {
             TopicActivity.newBuilder().setBytes(one.getBytes() + other.getBytes()).build());
     List<QueueSize> queues =
         topics.stream()
-            .flatMap(
-                topic ->
-                    topic.getQueueBytesMap().entrySet().stream()
-                        .map(
-                            queue ->
-                                new QueueSize(topic.getTopic(), queue.getKey(), queue.getValue())))
+            .flatMap(topic ->
+                topic.getQueueBytesMap().entrySet().stream()
+                    .map(
+                        queue -> new QueueSize(topic.getTopic(), queue.getKey(), queue.getValue())))
             .toList();
     gauges(
         Kind.QUEUES,
@@ -316,16 +313,15 @@ final class TopicMetrics {
             seriesLeft,
             TopicMetrics::labels,
             Activities::plus)
-        .forEach(
-            (its, backlog) -> {
-              for (Misses.Cause cause : Misses.CAUSES) {
-                counter.dataPoint(
-                    CounterDataPointSnapshot.builder()
-                        .labels(its.add("cause", cause.name()))
-                        .value((double) cause.of(backlog.getMissed()))
-                        .build());
-              }
-            });
+        .forEach((its, backlog) -> {
+          for (Misses.Cause cause : Misses.CAUSES) {
+            counter.dataPoint(
+                CounterDataPointSnapshot.builder()
+                    .labels(its.add("cause", cause.name()))
+                    .value((double) cause.of(backlog.getMissed()))
+                    .build());
+          }
+        });
     metrics.add(counter.build());
   }
 
@@ -341,31 +337,28 @@ final class TopicMetrics {
       String detail,
       Function<Traffic.Counts, LongAdder> value) {
     var counter = CounterSnapshot.builder().name(name).help(help);
-    table.forEach(
-        (key, counts) ->
-            counter.dataPoint(
-                CounterDataPointSnapshot.builder()
-                    .labels(labels(key, detail))
-                    .value(value.apply(counts).doubleValue())
-                    .build()));
+    table.forEach((key, counts) ->
+        counter.dataPoint(
+            CounterDataPointSnapshot.builder()
+                .labels(labels(key, detail))
+                .value(value.apply(counts).doubleValue())
+                .build()));
     metrics.add(counter.build());
   }
 
   private void histogram(
       String name, String help, Traffic.Table<Traffic.Latencies> table, String detail) {
     var histogram = HistogramSnapshot.builder().name(name).help(help);
-    table.forEach(
-        (key, times) -> {
-          List<Long> counts =
-              IntStream.range(0, times.buckets().length()).mapToObj(times.buckets()::get).toList();
-          histogram.dataPoint(
-              HistogramDataPointSnapshot.builder()
-                  .labels(labels(key, detail))
-                  .classicHistogramBuckets(
-                      ClassicHistogramBuckets.of(Traffic.BUCKET_SECONDS, counts))
-                  .sum(times.sumSeconds().sum())
-                  .build());
-        });
+    table.forEach((key, times) -> {
+      List<Long> counts =
+          IntStream.range(0, times.buckets().length()).mapToObj(times.buckets()::get).toList();
+      histogram.dataPoint(
+          HistogramDataPointSnapshot.builder()
+              .labels(labels(key, detail))
+              .classicHistogramBuckets(ClassicHistogramBuckets.of(Traffic.BUCKET_SECONDS, counts))
+              .sum(times.sumSeconds().sum())
+              .build());
+    });
     metrics.add(histogram.build());
   }
 
@@ -383,13 +376,12 @@ final class TopicMetrics {
     Map<Labels, T> shown = shown(kind, gauges.size(), rows, maxSeries, labels, plus);
     for (Gauge<T> each : gauges) {
       var gauge = GaugeSnapshot.builder().name(each.name()).help(each.help());
-      shown.forEach(
-          (its, row) ->
-              gauge.dataPoint(
-                  GaugeDataPointSnapshot.builder()
-                      .labels(its)
-                      .value(each.value().applyAsDouble(row))
-                      .build()));
+      shown.forEach((its, row) ->
+          gauge.dataPoint(
+              GaugeDataPointSnapshot.builder()
+                  .labels(its)
+                  .value(each.value().applyAsDouble(row))
+                  .build()));
       metrics.add(gauge.build());
     }
   }

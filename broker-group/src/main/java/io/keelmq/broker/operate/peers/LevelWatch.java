@@ -30,11 +30,10 @@ public record LevelWatch(String node, Replica replica, ReplicaControl control, P
     control
         .membership()
         .standings()
-        .thenAccept(
-            all ->
-                all.stream()
-                    .filter(member -> !member.getNode().equals(node))
-                    .forEach(member -> ask(member.getClientAddress(), plan)));
+        .thenAccept(all ->
+            all.stream()
+                .filter(member -> !member.getNode().equals(node))
+                .forEach(member -> ask(member.getClientAddress(), plan)));
   }
 
   private void ask(String address, Plan plan) {
@@ -45,15 +44,13 @@ public record LevelWatch(String node, Replica replica, ReplicaControl control, P
             AdminGrpc.getGetReplicaStatusMethod(),
             GetReplicaStatusRequest.getDefaultInstance(),
             CALL_MILLIS)
-        .thenAccept(
-            reported -> {
-              if (reported.getClusterId().equals(plan.clusterId())
-                  && !reported.getPeerId().isEmpty()) {
-                control.heardLevels(
-                    reported.getPeerId(),
-                    LevelRange.reported(
-                        reported.getFeatureLevelLeast(), reported.getFeatureLevelMost()));
-              }
-            });
+        .thenAccept(reported -> {
+          if (reported.getClusterId().equals(plan.clusterId()) && !reported.getPeerId().isEmpty()) {
+            control.heardLevels(
+                reported.getPeerId(),
+                LevelRange.reported(
+                    reported.getFeatureLevelLeast(), reported.getFeatureLevelMost()));
+          }
+        });
   }
 }

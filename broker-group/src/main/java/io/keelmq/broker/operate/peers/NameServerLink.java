@@ -220,12 +220,11 @@ final class NameServerLink {
     @Override
     public void beforeStart(ClientCallStreamObserver<ReplicaReport> newRequests) {
       requests = newRequests;
-      requests.setOnReadyHandler(
-          () -> {
-            if (stream == this && behind) {
-              send();
-            }
-          });
+      requests.setOnReadyHandler(() -> {
+        if (stream == this && behind) {
+          send();
+        }
+      });
     }
 
     void tick() {

@@ -67,13 +67,12 @@ public final class OlderBrokers {
             AdminGrpc.getGetReplicaStatusMethod(),
             GetReplicaStatusRequest.getDefaultInstance(),
             CALL_MILLIS)
-        .handle(
-            (status, silence) ->
-                status == null || highestLevel(status) >= LevelRange.SERVED
-                    ? List.of()
-                    : List.of(
-                        "broker %s at %s runs with level %d at most"
-                            .formatted(status.getNode(), address, highestLevel(status))));
+        .handle((status, silence) ->
+            status == null || highestLevel(status) >= LevelRange.SERVED
+                ? List.of()
+                : List.of(
+                    "broker %s at %s runs with level %d at most"
+                        .formatted(status.getNode(), address, highestLevel(status))));
   }
 
   private static int highestLevel(ReplicaStatus status) {

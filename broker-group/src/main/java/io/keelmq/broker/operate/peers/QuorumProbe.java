@@ -164,12 +164,11 @@ public record QuorumProbe(List<HostPort> nameServers, String brokerGroup, Peers 
             .filter(replica -> replica.getIncarnation() != 0 && !replica.getNode().equals(node))
             // If a replica is joining, the process that responds may not be the incarnation that
             // votes.
-            .filter(
-                replica ->
-                    replica.getNode().equals(leader)
-                        || (replica.getAlive()
-                            && replica.getJoiningIncarnation() == 0
-                            && holds.test(replica)))
+            .filter(replica ->
+                replica.getNode().equals(leader)
+                    || (replica.getAlive()
+                        && replica.getJoiningIncarnation() == 0
+                        && holds.test(replica)))
             .count();
     return others * 2 > voters
         ? Optional.empty()

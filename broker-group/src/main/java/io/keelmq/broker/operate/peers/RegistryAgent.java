@@ -50,10 +50,9 @@ public final class RegistryAgent implements AutoCloseable {
     registryThread = scheduler.timer("registry");
     links =
         nameServers.stream()
-            .map(
-                address ->
-                    new NameServerLink(
-                        address, facts, registryThread, jitter, memberCalls, scheduler, timing))
+            .map(address ->
+                new NameServerLink(
+                    address, facts, registryThread, jitter, memberCalls, scheduler, timing))
             .toList();
   }
 
@@ -75,12 +74,11 @@ public final class RegistryAgent implements AutoCloseable {
       return;
     }
     try {
-      registryThread.execute(
-          () -> {
-            // Before the facts are read: a later change triggers another report.
-            changeNoted.set(false);
-            links.forEach(link -> guarded(link::report));
-          });
+      registryThread.execute(() -> {
+        // Before the facts are read: a later change triggers another report.
+        changeNoted.set(false);
+        links.forEach(link -> guarded(link::report));
+      });
     } catch (RejectedExecutionException e) {
       log.debug("change not reported while closing", e);
     }

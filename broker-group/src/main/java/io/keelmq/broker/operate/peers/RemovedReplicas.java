@@ -47,14 +47,13 @@ public final class RemovedReplicas {
         .map(ReplicaRoute::getClientAddress)
         .filter(leader -> groups.clusterId().flatMap(id -> leaders.status(leader, id)).isPresent())
         .stream()
-        .flatMap(
-            leader ->
-                leaders
-                    .ask(
-                        leader,
-                        AdminGrpc.getListBrokerGroupsMethod(),
-                        ListBrokerGroupsRequest.getDefaultInstance())
-                    .stream())
+        .flatMap(leader ->
+            leaders
+                .ask(
+                    leader,
+                    AdminGrpc.getListBrokerGroupsMethod(),
+                    ListBrokerGroupsRequest.getDefaultInstance())
+                .stream())
         .flatMap(listed -> listed.getGroupsList().stream())
         .filter(BrokerGroup::getRemoved)
         .map(BrokerGroup::getBrokerGroup)

@@ -68,10 +68,9 @@ public record ReplicaReports(
       return report.setClusterId("").build();
     }
     VoterAddresses.of(replica, control)
-        .forEach(
-            (node, address) ->
-                report.addVoters(
-                    Voter.newBuilder().setNode(node).setClientAddress(address.toString())));
+        .forEach((node, address) ->
+            report.addVoters(
+                Voter.newBuilder().setNode(node).setClientAddress(address.toString())));
     var groups = replica.state().brokerGroups();
     report.addAllRemovedGroups(groups.at(RemovalStage.REMOVED));
     if (remoting.isOn()) {

@@ -74,12 +74,11 @@ public final class SlowLeader {
     }
     faster
         .get()
-        .ifPresent(
-            successor -> {
-              transfers = Math.min(transfers + 1, PAUSES.size());
-              transferredNanos = nanos.getAsLong();
-              transfer.accept(successor);
-            });
+        .ifPresent(successor -> {
+          transfers = Math.min(transfers + 1, PAUSES.size());
+          transferredNanos = nanos.getAsLong();
+          transfer.accept(successor);
+        });
   }
 
   private static boolean isSlowLeader(Replica replica, ReplicaControl control) {
@@ -93,9 +92,8 @@ public final class SlowLeader {
         replicas.members(leader.getClientAddress()).orElse(List.of()).stream()
             .filter(member -> member.getStage() == MemberStage.VOTER && member.getAlive())
             .filter(member -> !member.getNode().equals(leader.getNode()))
-            .flatMap(
-                member ->
-                    replicas.status(member.getClientAddress(), leader.getClusterId()).stream())
+            .flatMap(member ->
+                replicas.status(member.getClientAddress(), leader.getClusterId()).stream())
             .toList();
     return BrokerGroupLeadership.fasterThan(leader, voters);
   }
@@ -109,14 +107,11 @@ public final class SlowLeader {
         TimeUnit.MICROSECONDS.toMillis(to.getSyncMicros()));
     control
         .transferLeadership(Optional.of(to.getNode()))
-        .whenComplete(
-            (leadership, failure) -> {
-              if (failure != null) {
-                LOG.warn(
-                    "this replica leads on: group={} {}",
-                    to.getBrokerGroup(),
-                    failure.getMessage());
-              }
-            });
+        .whenComplete((leadership, failure) -> {
+          if (failure != null) {
+            LOG.warn(
+                "this replica leads on: group={} {}", to.getBrokerGroup(), failure.getMessage());
+          }
+        });
   }
 }

@@ -44,12 +44,11 @@ record ChainProgress(String topic, QueueChain chain, long consumerOffset, long l
     QueueChains chains = QueueChains.of(topic.getTopic());
     return IntStream.range(0, chains.size())
         .mapToObj(chains::get)
-        .map(
-            chain -> {
-              long first = chain.join(firsts);
-              return new ChainProgress(
-                  topic.getTopic().getTopic(), chain, first, chain.join(ends) - first, 0);
-            })
+        .map(chain -> {
+          long first = chain.join(firsts);
+          return new ChainProgress(
+              topic.getTopic().getTopic(), chain, first, chain.join(ends) - first, 0);
+        })
         .toList();
   }
 

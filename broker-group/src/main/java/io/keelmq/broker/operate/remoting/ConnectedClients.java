@@ -43,20 +43,18 @@ record ConnectedClients(ToolCluster cluster) {
     for (Member member : all) {
       member
           .subscriptions()
-          .forEach(
-              (topic, subscribed) ->
-                  newest.merge(
-                      topic,
-                      subscribed,
-                      BinaryOperator.maxBy(Comparator.comparingLong(Member.Subscribed::version))));
+          .forEach((topic, subscribed) ->
+              newest.merge(
+                  topic,
+                  subscribed,
+                  BinaryOperator.maxBy(Comparator.comparingLong(Member.Subscribed::version))));
     }
     var table = new RemotingJson();
-    newest.forEach(
-        (topic, subscribed) -> {
-          if (view.seesTopic(topic)) {
-            table.put(view.topic(topic), subscription(view.topic(topic), subscribed));
-          }
-        });
+    newest.forEach((topic, subscribed) -> {
+      if (view.seesTopic(topic)) {
+        table.put(view.topic(topic), subscription(view.topic(topic), subscribed));
+      }
+    });
     Member first = all.get(0);
     var body =
         new RemotingJson()
@@ -94,13 +92,12 @@ record ConnectedClients(ToolCluster cluster) {
         cluster.addressee(request).isSecondName()
             ? Map.of()
             : ToolCluster.await(cluster.members().producers(""));
-    producers.forEach(
-        (group, clients) ->
-            table.put(
-                group,
-                clients.stream()
-                    .map(client -> identity(client).put("remoteIP", address(client)))
-                    .toList()));
+    producers.forEach((group, clients) ->
+        table.put(
+            group,
+            clients.stream()
+                .map(client -> identity(client).put("remoteIP", address(client)))
+                .toList()));
     return Answer.OK.withBody(new RemotingJson().put("data", table).bytes());
   }
 

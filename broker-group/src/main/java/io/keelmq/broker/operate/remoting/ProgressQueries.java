@@ -138,12 +138,11 @@ record ProgressQueries(ToolCluster cluster) {
     named
         .filter(topic -> ResourceNames.isTopic(topic) && !known.contains(topic))
         .flatMap(topic -> cluster.topic(topic).stream())
-        .forEach(
-            topic -> {
-              ToolCluster.requireWhole(topic.getUnreachableGroupsList());
-              all.addAll(ChainProgress.ofNewGroup(topic));
-              checkRows(all.size());
-            });
+        .forEach(topic -> {
+          ToolCluster.requireWhole(topic.getUnreachableGroupsList());
+          all.addAll(ChainProgress.ofNewGroup(topic));
+          checkRows(all.size());
+        });
     return all;
   }
 

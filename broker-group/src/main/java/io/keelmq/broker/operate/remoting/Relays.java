@@ -35,33 +35,31 @@ record Relays(ClientDirectory members) {
             "clientId", request.text("clientId"),
             "jstackEnable", Boolean.toString(request.isTrue("jstackEnable")));
     return clients(request.group("consumerGroup"), request.find("clientId"))
-        .thenCompose(
-            ids ->
-                members.askMember(
-                    request.group("consumerGroup"),
-                    ids.get(0),
-                    RequestCode.GET_RUNNING_INFO,
-                    fields,
-                    ByteString.EMPTY,
-                    QUERY_TIMEOUT));
+        .thenCompose(ids ->
+            members.askMember(
+                request.group("consumerGroup"),
+                ids.get(0),
+                RequestCode.GET_RUNNING_INFO,
+                fields,
+                ByteString.EMPTY,
+                QUERY_TIMEOUT));
   }
 
   /** Any member consumes the message if the request names none. */
   CompletableFuture<Answer> consume(Request request, ByteString message) {
     return clients(request.group("consumerGroup"), request.find("clientId"))
-        .thenCompose(
-            ids ->
-                members.askMember(
-                    request.group("consumerGroup"),
-                    ids.get(0),
-                    RequestCode.CONSUME_DIRECTLY,
-                    Map.of(
-                        "consumerGroup", request.text("consumerGroup"),
-                        "clientId", ids.get(0),
-                        "msgId", request.text("msgId"),
-                        "brokerName", BrokerNames.FIRST),
-                    message,
-                    CONSUME_TIMEOUT));
+        .thenCompose(ids ->
+            members.askMember(
+                request.group("consumerGroup"),
+                ids.get(0),
+                RequestCode.CONSUME_DIRECTLY,
+                Map.of(
+                    "consumerGroup", request.text("consumerGroup"),
+                    "clientId", ids.get(0),
+                    "msgId", request.text("msgId"),
+                    "brokerName", BrokerNames.FIRST),
+                message,
+                CONSUME_TIMEOUT));
   }
 
   /** The offsets that the members have in memory. The field {@code clientAddr} is a client id. */
@@ -87,12 +85,11 @@ record Relays(ClientDirectory members) {
               .thenApply(answer -> offsetTable(id, answer)));
     }
     return CompletableFuture.allOf(tables.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              var all = new RemotingJson();
-              tables.forEach((id, table) -> all.put(id, table.join()));
-              return Answer.OK.withBody(new RemotingJson().put("consumerTable", all).bytes());
-            });
+        .thenApply(done -> {
+          var all = new RemotingJson();
+          tables.forEach((id, table) -> all.put(id, table.join()));
+          return Answer.OK.withBody(new RemotingJson().put("consumerTable", all).bytes());
+        });
   }
 
   private static RemotingJson offsetTable(String id, Answer answer) {
@@ -108,19 +105,18 @@ record Relays(ClientDirectory members) {
   private CompletableFuture<List<String>> clients(String group, Optional<String> only) {
     return members
         .consumers(group)
-        .thenApply(
-            all -> {
-              List<String> ids =
-                  all.stream()
-                      .map(member -> member.client().id())
-                      .filter(id -> only.map(id::equals).orElse(true))
-                      .toList();
-              if (ids.isEmpty()) {
-                throw ToolCluster.refusal(
-                    "no such Remoting consumer of %s is connected. Other consumers are in keelmq group describe"
-                        .formatted(group));
-              }
-              return ids;
-            });
+        .thenApply(all -> {
+          List<String> ids =
+              all.stream()
+                  .map(member -> member.client().id())
+                  .filter(id -> only.map(id::equals).orElse(true))
+                  .toList();
+          if (ids.isEmpty()) {
+            throw ToolCluster.refusal(
+                "no such Remoting consumer of %s is connected. Other consumers are in keelmq group describe"
+                    .formatted(group));
+          }
+          return ids;
+        });
   }
 }

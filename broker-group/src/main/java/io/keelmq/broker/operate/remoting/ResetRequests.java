@@ -165,9 +165,8 @@ record ResetRequests(ToolCluster cluster) {
     offsets.keySet().stream()
         .map(cluster.context().chains(topic)::with)
         .distinct()
-        .forEach(
-            chain ->
-                table.put(CallerView.of(request).queue(topic, chain.id()), chain.join(offsets)));
+        .forEach(chain ->
+            table.put(CallerView.of(request).queue(topic, chain.id()), chain.join(offsets)));
     return new RemotingJson().put("offsetTable", table).bytes();
   }
 }

@@ -121,10 +121,9 @@ final class ToolCluster implements AutoCloseable {
 
   ConsumerGroupDescription existingGroup(String name) {
     return group(name)
-        .orElseThrow(
-            () ->
-                new RemotingException(
-                    ResponseCode.NO_GROUP, "consumer group " + name + " does not exist"));
+        .orElseThrow(() ->
+            new RemotingException(
+                ResponseCode.NO_GROUP, "consumer group " + name + " does not exist"));
   }
 
   /** The activity of all broker groups. */

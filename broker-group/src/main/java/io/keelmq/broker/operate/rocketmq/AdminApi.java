@@ -107,31 +107,28 @@ public final class AdminApi implements AutoCloseable {
     R empty = method.parseResponse(InputStream.nullInputStream());
     return ServerMethodDefinition.create(
         method,
-        ServerCalls.asyncUnaryCall(
-            (request, observer) -> {
-              Observers.calm(observer);
-              var caller = new UnaryCaller<R>(observer, status -> with(empty, status));
-              Context call = Context.current();
-              try {
-                // Forked: the client library's streams must not end with this call.
-                (LeaderForwarder.isForwarded() ? forwarded : threads)
-                    .execute(
-                        call.fork()
-                            .wrap(
-                                () -> {
-                                  try {
-                                    if (!call.isCancelled()) {
-                                      caller.answer(with(handler.apply(request), Statuses.OK));
-                                    }
-                                  } catch (RuntimeException e) {
-                                    caller.refuse(status(e));
-                                  }
-                                }));
-              } catch (RejectedExecutionException e) {
-                caller.refuse(
-                    Statuses.of(Code.TOO_MANY_REQUESTS, "too many admin calls are queued"));
-              }
-            }));
+        ServerCalls.asyncUnaryCall((request, observer) -> {
+          Observers.calm(observer);
+          var caller = new UnaryCaller<R>(observer, status -> with(empty, status));
+          Context call = Context.current();
+          try {
+            // Forked: the client library's streams must not end with this call.
+            (LeaderForwarder.isForwarded() ? forwarded : threads)
+                .execute(
+                    call.fork()
+                        .wrap(() -> {
+                          try {
+                            if (!call.isCancelled()) {
+                              caller.answer(with(handler.apply(request), Statuses.OK));
+                            }
+                          } catch (RuntimeException e) {
+                            caller.refuse(status(e));
+                          }
+                        }));
+          } catch (RejectedExecutionException e) {
+            caller.refuse(Statuses.of(Code.TOO_MANY_REQUESTS, "too many admin calls are queued"));
+          }
+        }));
   }
 
   /** Sets the status unless there is one. ChangeLogLevel has a remark in its place. */

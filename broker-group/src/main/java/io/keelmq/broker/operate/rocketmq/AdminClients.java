@@ -41,24 +41,21 @@ record AdminClients(AdminCluster cluster, AdminMessages messages, RocketmqProtoc
 
   PrintThreadStackTraceResponse stackTrace(PrintThreadStackTraceRequest request) {
     return session(request.getClientId())
-        .map(
-            session -> {
-              TelemetryCommand reply =
-                  session.command(
-                      nonce ->
-                          TelemetryCommand.newBuilder()
-                              .setPrintThreadStackTraceCommand(
-                                  PrintThreadStackTraceCommand.newBuilder().setNonce(nonce)));
-              return PrintThreadStackTraceResponse.newBuilder()
-                  .setStatus(reply.getStatus())
-                  .setThreadStackTrace(reply.getThreadStackTrace().getThreadStackTrace())
-                  .build();
-            })
-        .orElseGet(
-            () ->
-                elsewhere(
-                    broker -> broker.printThreadStackTrace(request),
-                    PrintThreadStackTraceResponse::getStatus));
+        .map(session -> {
+          TelemetryCommand reply =
+              session.command(nonce ->
+                  TelemetryCommand.newBuilder()
+                      .setPrintThreadStackTraceCommand(
+                          PrintThreadStackTraceCommand.newBuilder().setNonce(nonce)));
+          return PrintThreadStackTraceResponse.newBuilder()
+              .setStatus(reply.getStatus())
+              .setThreadStackTrace(reply.getThreadStackTrace().getThreadStackTrace())
+              .build();
+        })
+        .orElseGet(() ->
+            elsewhere(
+                broker -> broker.printThreadStackTrace(request),
+                PrintThreadStackTraceResponse::getStatus));
   }
 
   VerifyMessageResponse verify(VerifyMessageRequest request) {
@@ -66,42 +63,34 @@ record AdminClients(AdminCluster cluster, AdminMessages messages, RocketmqProtoc
       throw new AdminRefusal(Code.ILLEGAL_MESSAGE_ID, "message_id is missing");
     }
     return session(request.getClientId())
-        .map(
-            session -> {
-              Message message =
-                  messages
-                      .query(
-                          ListMessageRequest.newBuilder()
-                              .setTopic(request.getTopic())
-                              .setMessageId(request.getMessageId())
-                              .setMaxMessageNums(1)
-                              .build())
-                      .getMessagesList()
-                      .stream()
-                      .findFirst()
-                      .orElseThrow(
-                          () ->
-                              new AdminRefusal(
-                                  Code.MESSAGE_NOT_FOUND, "the message was not found"));
-              if (message.getSystemProperties().hasMessageGroup()) {
-                throw new AdminRefusal(
-                    Code.VERIFY_FIFO_MESSAGE_UNSUPPORTED,
-                    "this would break the order of its message group");
-              }
-              TelemetryCommand reply =
-                  session.command(
-                      nonce ->
-                          TelemetryCommand.newBuilder()
-                              .setVerifyMessageCommand(
-                                  VerifyMessageCommand.newBuilder()
-                                      .setNonce(nonce)
-                                      .setMessage(message)));
-              return VerifyMessageResponse.newBuilder().setStatus(reply.getStatus()).build();
-            })
-        .orElseGet(
-            () ->
-                elsewhere(
-                    broker -> broker.verifyMessage(request), VerifyMessageResponse::getStatus));
+        .map(session -> {
+          Message message =
+              messages
+                  .query(
+                      ListMessageRequest.newBuilder()
+                          .setTopic(request.getTopic())
+                          .setMessageId(request.getMessageId())
+                          .setMaxMessageNums(1)
+                          .build())
+                  .getMessagesList()
+                  .stream()
+                  .findFirst()
+                  .orElseThrow(
+                      () -> new AdminRefusal(Code.MESSAGE_NOT_FOUND, "the message was not found"));
+          if (message.getSystemProperties().hasMessageGroup()) {
+            throw new AdminRefusal(
+                Code.VERIFY_FIFO_MESSAGE_UNSUPPORTED,
+                "this would break the order of its message group");
+          }
+          TelemetryCommand reply =
+              session.command(nonce ->
+                  TelemetryCommand.newBuilder()
+                      .setVerifyMessageCommand(
+                          VerifyMessageCommand.newBuilder().setNonce(nonce).setMessage(message)));
+          return VerifyMessageResponse.newBuilder().setStatus(reply.getStatus()).build();
+        })
+        .orElseGet(() ->
+            elsewhere(broker -> broker.verifyMessage(request), VerifyMessageResponse::getStatus));
   }
 
   /** The clients are those of this broker, and the rates those of the cluster. */
@@ -163,14 +152,12 @@ record AdminClients(AdminCluster cluster, AdminMessages messages, RocketmqProtoc
           .context()
           .groups()
           .context(group.route().getBrokerGroup())
-          .ifPresent(
-              its ->
-                  group.replicas().stream()
-                      .filter(ClusterStatus.ReplicaState::reachable)
-                      .forEach(
-                          replica ->
-                              channels.computeIfAbsent(
-                                  replica.route().getClientAddress(), its.forwarder()::to)));
+          .ifPresent(its ->
+              group.replicas().stream()
+                  .filter(ClusterStatus.ReplicaState::reachable)
+                  .forEach(replica ->
+                      channels.computeIfAbsent(
+                          replica.route().getClientAddress(), its.forwarder()::to)));
     }
     return channels.values();
   }

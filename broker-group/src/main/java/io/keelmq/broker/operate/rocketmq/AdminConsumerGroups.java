@@ -87,12 +87,11 @@ record AdminConsumerGroups(AdminCluster cluster) {
     for (Use use : uses(request.getGroup(), request.getTopic())) {
       var infos = new HashMap<FilterExpression, SubscriptionInfo>();
       use.members()
-          .forEach(
-              member ->
-                  response
-                      .addClientSubscriptionInfoBuilder()
-                      .setClientInfo(client(member))
-                      .setSubscriptionInfo(infos.computeIfAbsent(expression(member), use::info)));
+          .forEach(member ->
+              response
+                  .addClientSubscriptionInfoBuilder()
+                  .setClientInfo(client(member))
+                  .setSubscriptionInfo(infos.computeIfAbsent(expression(member), use::info)));
     }
     return response.build();
   }
@@ -128,19 +127,17 @@ record AdminConsumerGroups(AdminCluster cluster) {
     request.getTopicsList().forEach(topic -> asked.put(cluster.topic(topic), topic.getName()));
     List<Backlog> backlogs =
         backlogs()
-            .filter(
-                each ->
-                    each.getConsumerGroup().equals(group)
-                        && (asked.isEmpty() || asked.containsKey(each.getTopic())))
+            .filter(each ->
+                each.getConsumerGroup().equals(group)
+                    && (asked.isEmpty() || asked.containsKey(each.getTopic())))
             .toList();
     var response =
         DescribeGroupAccumulationResponse.newBuilder()
             .setAccumulation(
                 amounts(backlogs.stream().reduce(Backlog.getDefaultInstance(), Activities::plus)));
-    backlogs.forEach(
-        each ->
-            response.putTopicAccumulation(
-                asked.getOrDefault(each.getTopic(), each.getTopic()), amounts(each)));
+    backlogs.forEach(each ->
+        response.putTopicAccumulation(
+            asked.getOrDefault(each.getTopic(), each.getTopic()), amounts(each)));
     return response.build();
   }
 
@@ -187,25 +184,23 @@ record AdminConsumerGroups(AdminCluster cluster) {
             .putProperties("fifo", Boolean.toString(group.getConsumerGroup().getFifo()));
     group.getMembersList().stream()
         .filter(member -> member.getClientId().equals(request.getClientId()))
-        .forEach(
-            member ->
-                info.putSubscriptions(member.getTopic(), expression(member))
-                    .putProperties("language", member.getDetails().getLanguage())
-                    .putProperties("version", member.getDetails().getVersion()));
+        .forEach(member ->
+            info.putSubscriptions(member.getTopic(), expression(member))
+                .putProperties("language", member.getDetails().getLanguage())
+                .putProperties("version", member.getDetails().getVersion()));
     if (info.getSubscriptionsCount() == 0) {
       throw new AdminRefusal(Code.NOT_FOUND, "the group has no such client");
     }
     group.getQueuesList().stream()
         .filter(queue -> info.containsSubscriptions(queue.getTopic()))
-        .forEach(
-            queue ->
-                info.addMessageQueueTableBuilder()
-                    .setMessageQueue(
-                        MessageQueue.newBuilder()
-                            .setTopic(AdminCluster.resource(queue.getTopic()))
-                            .setId(queue.getQueue()))
-                    .setProcessQueueInfo(
-                        ProcessQueueInfo.newBuilder().setCommitOffset(queue.getCommittedOffset())));
+        .forEach(queue ->
+            info.addMessageQueueTableBuilder()
+                .setMessageQueue(
+                    MessageQueue.newBuilder()
+                        .setTopic(AdminCluster.resource(queue.getTopic()))
+                        .setId(queue.getQueue()))
+                .setProcessQueueInfo(
+                    ProcessQueueInfo.newBuilder().setCommitOffset(queue.getCommittedOffset())));
     return GetConsumerRunningInfoResponse.newBuilder().setConsumerRunningInfo(info).build();
   }
 

@@ -79,11 +79,14 @@ final class ArchiveChecks {
    * @throws IOException if the store does not answer
    */
   Optional<String> problemOf(ArchivedObject object, IntConsumer progress) throws IOException {
-    return problemIn(
-        () -> {
-          ObjectIndex index = ObjectCheck.verify(group.store(), ObjectList.inStore(object), (address, body) -> progress.accept(body.remaining()));
-          requireCovered(object, index, object.getFromIndex(), progress);
-        });
+    return problemIn(() -> {
+      ObjectIndex index =
+          ObjectCheck.verify(
+              group.store(),
+              ObjectList.inStore(object),
+              (address, body) -> progress.accept(body.remaining()));
+      requireCovered(object, index, object.getFromIndex(), progress);
+    });
   }
 
   /** A leader with another store is found while the replaced objects still exist. */
@@ -101,10 +104,15 @@ final class ArchiveChecks {
    * @param fromIndex may be before the object, where no row must be left
    */
   private void requireCovered(ArchivedObject object, long fromIndex) throws IOException {
-    requireCovered(object, ObjectIndex.fetch(group.store(), ObjectList.inStore(object)), fromIndex, pace::passed);
+    requireCovered(
+        object,
+        ObjectIndex.fetch(group.store(), ObjectList.inStore(object)),
+        fromIndex,
+        pace::passed);
   }
 
-  private void requireCovered(ArchivedObject object, ObjectIndex index, long fromIndex, IntConsumer progress)
+  private void requireCovered(
+      ArchivedObject object, ObjectIndex index, long fromIndex, IntConsumer progress)
       throws IOException {
     group
         .bodies()

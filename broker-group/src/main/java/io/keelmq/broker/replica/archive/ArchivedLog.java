@@ -150,15 +150,14 @@ public final class ArchivedLog implements MessageLog {
     if (read.isDone() && !read.isCompletedExceptionally()) {
       return Optional.of(read.join());
     }
-    read.whenComplete(
-        (body, failure) -> {
-          if (failure == null) {
-            troubles.wasRead(object);
-            fetchedBodies.offer(key, body);
-          } else {
-            troubles.readFailed(object, ArchiveException.of(failure));
-          }
-        });
+    read.whenComplete((body, failure) -> {
+      if (failure == null) {
+        troubles.wasRead(object);
+        fetchedBodies.offer(key, body);
+      } else {
+        troubles.readFailed(object, ArchiveException.of(failure));
+      }
+    });
     return Optional.empty();
   }
 

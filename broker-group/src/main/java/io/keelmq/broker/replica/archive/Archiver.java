@@ -89,7 +89,11 @@ public final class Archiver {
         new Group(host, folder, messages.access.orElseThrow(), messages, log, state, bodies, work);
     Scheduler scheduler = group.access().scheduler;
     this.pace =
-        new Pace(scheduler::nanoTime, scheduler::sleep, () -> log.stats().appendedBytes(), host::isUrgent);
+        new Pace(
+            scheduler::nanoTime,
+            scheduler::sleep,
+            () -> log.stats().appendedBytes(),
+            host::isUrgent);
     this.checks = new ArchiveChecks(group, pace);
     this.segments = new DueSegments(group);
     this.uploads = new Uploads(group, checks, pace);
@@ -151,7 +155,8 @@ public final class Archiver {
 
   private Optional<String> verify(ArchivedObject object) throws Refused {
     try {
-      Optional<String> problem = checks.problemOf(object, bytes -> {}).filter(any -> group.list().has(object));
+      Optional<String> problem =
+          checks.problemOf(object, bytes -> {}).filter(any -> group.list().has(object));
       group.troubles().checked(object, problem);
       return problem;
     } catch (IOException | LiveBodies.NotCounted e) {

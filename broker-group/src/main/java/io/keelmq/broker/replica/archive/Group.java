@@ -62,7 +62,7 @@ record Group(
     var names = new ArrayList<String>();
     for (List<String> page = store().list(of.path(), "");
         !page.isEmpty();
-        page = store().list(of.path(), page.get(page.size() - 1))) {
+        page = store().list(of.path(), page.getLast())) {
       names.addAll(page);
     }
     return names;

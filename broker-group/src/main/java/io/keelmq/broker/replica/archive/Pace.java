@@ -31,7 +31,11 @@ final class Pace {
   /**
    * @param appendedBytes the log's count
    */
-  Pace(LongSupplier nanos, Consumer<Duration> sleep, LongSupplier appendedBytes, BooleanSupplier isUrgent) {
+  Pace(
+      LongSupplier nanos,
+      Consumer<Duration> sleep,
+      LongSupplier appendedBytes,
+      BooleanSupplier isUrgent) {
     this.nanos = nanos;
     this.sleep = sleep;
     this.appendedBytes = appendedBytes;

@@ -38,7 +38,7 @@ public record Quarantine(Path dataFolder) {
    */
   public Path moveAll(ReplicaIdentity former) throws IOException {
     List<Path> earlier = earlier();
-    int number = earlier.isEmpty() ? 1 : number(earlier.get(earlier.size() - 1)) + 1;
+    int number = earlier.isEmpty() ? 1 : number(earlier.getLast()) + 1;
     Path target = Files.createDirectory(dataFolder.resolve(PREFIX + number));
     Failpoint.ASIDE_FOLDER_MADE.hit();
     // Stored with the quarantined data, so that it can be restored as it was.
@@ -54,7 +54,7 @@ public record Quarantine(Path dataFolder) {
   /** Moves what is left in the data folder to the newest quarantine folder. */
   public void finish(ReplicaIdentity emptying) throws IOException {
     List<Path> all = earlier();
-    Path target = all.get(all.size() - 1);
+    Path target = all.getLast();
     for (Path entry : entries()) {
       Files.move(entry, target.resolve(entry.getFileName()), StandardCopyOption.ATOMIC_MOVE);
       Failpoint.ASIDE_ENTRY_MOVED.hit();

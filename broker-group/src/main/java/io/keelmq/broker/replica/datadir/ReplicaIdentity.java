@@ -211,10 +211,8 @@ public record ReplicaIdentity(Plan plan, String node, Stage stage) {
     return place.members().stream()
         .filter(each -> each.node().equals(node) && each.incarnation() == self().incarnation())
         .findFirst()
-        .map(
-            each ->
-                "the assigned incarnation is %d, which was quarantined"
-                    .formatted(each.incarnation()));
+        .map(each ->
+            "the assigned incarnation is %d, which was quarantined".formatted(each.incarnation()));
   }
 
   /** The identity after the first entry. */

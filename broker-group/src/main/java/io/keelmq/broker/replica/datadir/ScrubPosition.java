@@ -37,12 +37,11 @@ record ScrubPosition(long fromIndex, long toIndex, long fromRowFile) {
           .read()
           .map(lines -> LINES.matcher(String.join("\n", lines)))
           .filter(Matcher::matches)
-          .map(
-              found ->
-                  new ScrubPosition(
-                      Long.parseLong(found.group(1)),
-                      Long.parseLong(found.group(2)),
-                      Long.parseLong(found.group(3))));
+          .map(found ->
+              new ScrubPosition(
+                  Long.parseLong(found.group(1)),
+                  Long.parseLong(found.group(2)),
+                  Long.parseLong(found.group(3))));
     } catch (IOException | ChecksummedText.Flawed | UnusableFolderException e) {
       LOG.warn("{} cannot be used, the scrub begins again: {}", file, e.getMessage());
       return Optional.empty();

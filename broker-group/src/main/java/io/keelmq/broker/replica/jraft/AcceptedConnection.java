@@ -65,22 +65,23 @@ final class AcceptedConnection extends ChannelInboundHandlerAdapter implements C
   }
 
   private void route(Caller caller, Message request) {
-    if (request instanceof AppendEntriesRequest entries) {
-      pass(caller, request, groups.get(entries.getGroupId()), entries.getServerId());
-    } else if (request instanceof ReadIndexRequest read) {
-      pass(caller, request, groups.get(read.getGroupId()), read.getServerId());
-    } else if (request instanceof RequestVoteRequest vote) {
-      pass(caller, request, groups.get(vote.getGroupId()), vote.getServerId());
-    } else if (request instanceof TimeoutNowRequest transfer) {
-      pass(caller, request, groups.get(transfer.getGroupId()), transfer.getServerId());
-    } else if (request instanceof InstallSnapshotRequest install) {
-      pass(caller, request, groups.get(install.getGroupId()), install.getServerId());
-    } else if (request instanceof GetFileRequest piece) {
-      var sending = groups.values().stream().filter(one -> one.sends(piece)).findFirst();
-      pass(caller, request, sending.orElse(null), "");
-    } else {
+    switch (request) {
+      case AppendEntriesRequest entries ->
+          pass(caller, request, groups.get(entries.getGroupId()), entries.getServerId());
+      case ReadIndexRequest read ->
+          pass(caller, request, groups.get(read.getGroupId()), read.getServerId());
+      case RequestVoteRequest vote ->
+          pass(caller, request, groups.get(vote.getGroupId()), vote.getServerId());
+      case TimeoutNowRequest transfer ->
+          pass(caller, request, groups.get(transfer.getGroupId()), transfer.getServerId());
+      case InstallSnapshotRequest install ->
+          pass(caller, request, groups.get(install.getGroupId()), install.getServerId());
+      case GetFileRequest piece -> {
+        var sending = groups.values().stream().filter(one -> one.sends(piece)).findFirst();
+        pass(caller, request, sending.orElse(null), "");
+      }
       // Only a ping is left.
-      caller.sendStatus(RaftError.SUCCESS, "OK");
+      default -> caller.sendStatus(RaftError.SUCCESS, "OK");
     }
   }
 

@@ -83,7 +83,7 @@ public final class EarlyElection {
         running.isPresent()
             && millis > running.get().getOptions().getElectionTimeoutMs() * 13L / 10;
     if (isOver && !stoodInThisSilence) {
-      var unused = RaftTimers.after(0, () -> stand(running.get()));
+      var _ = RaftTimers.after(0, () -> stand(running.get()));
     }
     stoodInThisSilence = isOver;
   }
@@ -133,7 +133,7 @@ public final class EarlyElection {
     for (int round = 0; round < ROUNDS; round++) {
       long millis =
           FIRST_SLOT_MILLIS + SLOT_MILLIS * (firstSlot + (long) round * candidates.size());
-      var unused = RaftTimers.after(TimeUnit.MILLISECONDS.toNanos(millis), () -> stand(follower));
+      var _ = RaftTimers.after(TimeUnit.MILLISECONDS.toNanos(millis), () -> stand(follower));
     }
   }
 

@@ -220,14 +220,13 @@ final class JRaftInternals {
   static void append(Node node, Task task) {
     var entry = new LogEntry();
     entry.setData(task.getData());
-    call(
-        () -> {
-          Object event = NEW_EVENT.newInstance();
-          EVENT_ENTRY.set(event, entry);
-          EVENT_DONE.set(event, task.getDone());
-          EVENT_TERM.setLong(event, task.getExpectedTerm());
-          return APPEND.invoke(node, List.of(event));
-        });
+    call(() -> {
+      Object event = NEW_EVENT.newInstance();
+      EVENT_ENTRY.set(event, entry);
+      EVENT_DONE.set(event, task.getDone());
+      EVENT_TERM.setLong(event, task.getExpectedTerm());
+      return APPEND.invoke(node, List.of(event));
+    });
   }
 
   private static Field field(Class<?> owner, String name) {
@@ -245,11 +244,10 @@ final class JRaftInternals {
   }
 
   private static void write(Field field, Object owner, Object value) {
-    call(
-        () -> {
-          field.set(owner, value);
-          return value;
-        });
+    call(() -> {
+      field.set(owner, value);
+      return value;
+    });
   }
 
   private static <T> T call(Reflection<T> reflection) {

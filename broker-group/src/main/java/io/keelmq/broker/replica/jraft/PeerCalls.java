@@ -235,7 +235,7 @@ final class PeerCalls extends ChannelInboundHandlerAdapter {
     try {
       executor.execute(guarded);
     } catch (RejectedExecutionException e) {
-      var unused = RaftTimers.after(0, guarded);
+      var _ = RaftTimers.after(0, guarded);
     }
   }
 }

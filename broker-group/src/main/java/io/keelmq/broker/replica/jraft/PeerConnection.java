@@ -110,23 +110,23 @@ final class PeerConnection {
       PeerCalls.fail(done, "no connection to " + address);
       return;
     }
-    current.whenComplete(
-        (open, failure) -> {
-          if (failure == null) {
-            open.calls().send(request, done, timeoutMillis);
-          } else {
-            PeerCalls.fail(done, "no connection to " + address + ": " + failure);
-          }
-        });
+    current.whenComplete((open, failure) -> {
+      if (failure == null) {
+        open.calls().send(request, done, timeoutMillis);
+      } else {
+        PeerCalls.fail(done, "no connection to " + address + ": " + failure);
+      }
+    });
   }
 
   /**
    * @param seen what the caller has found unusable; an attempt may have replaced it since
    */
+  @SuppressWarnings("ReferenceEquality")
   private synchronized void connectLater(CompletableFuture<Open> seen) {
     if (!closed && !connecting && seen == current && nanos.getAsLong() - retryNanos >= 0) {
       connecting = true;
-      var unused = RaftTimers.after(0, this::connect);
+      var _ = RaftTimers.after(0, this::connect);
     }
   }
 

@@ -75,12 +75,11 @@ public final class PeerConnections {
             .map(member -> new Voter(member, to(ReplicaIdentity.peerId(member).getEndpoint())))
             .toList();
     reconnect();
-    peers.forEach(
-        (peer, connection) -> {
-          if (connection.unusedNanos() > UNUSED_NANOS && peers.remove(peer, connection)) {
-            connection.close();
-          }
-        });
+    peers.forEach((peer, connection) -> {
+      if (connection.unusedNanos() > UNUSED_NANOS && peers.remove(peer, connection)) {
+        connection.close();
+      }
+    });
   }
 
   /** Connects to the voters that have no connection. Call it several times a second. */

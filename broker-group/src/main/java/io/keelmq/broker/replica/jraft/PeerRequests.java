@@ -219,28 +219,27 @@ public final class PeerRequests {
    */
   void closed(String connection) {
     try {
-      queue.enqueue(
-          () -> {
-            if (connection.equals(lastConnection)) {
-              onDisconnected.accept(lastSender);
-            }
-          });
+      queue.enqueue(() -> {
+        if (connection.equals(lastConnection)) {
+          onDisconnected.accept(lastSender);
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.debug("a closed connection is left to the election timeout", e);
     }
   }
 
   private void answer(RpcContext caller, Message request) {
-    if (request instanceof ReadIndexRequest read) {
-      new ReadIndexRequestProcessor(threads).handleRequest(caller, read);
-    } else if (request instanceof RequestVoteRequest vote) {
-      doubt.refusal(vote).ifPresentOrElse(caller::sendResponse, () -> vote(caller, vote));
-    } else if (request instanceof TimeoutNowRequest transfer) {
-      new TimeoutNowRequestProcessor(threads).handleRequest(caller, transfer);
-    } else if (request instanceof InstallSnapshotRequest install) {
-      new InstallSnapshotRequestProcessor(threads).handleRequest(caller, install);
-    } else {
-      pieces.handleRequest(caller, (GetFileRequest) request);
+    switch (request) {
+      case ReadIndexRequest read ->
+          new ReadIndexRequestProcessor(threads).handleRequest(caller, read);
+      case RequestVoteRequest vote ->
+          doubt.refusal(vote).ifPresentOrElse(caller::sendResponse, () -> vote(caller, vote));
+      case TimeoutNowRequest transfer ->
+          new TimeoutNowRequestProcessor(threads).handleRequest(caller, transfer);
+      case InstallSnapshotRequest install ->
+          new InstallSnapshotRequestProcessor(threads).handleRequest(caller, install);
+      default -> pieces.handleRequest(caller, (GetFileRequest) request);
     }
   }
 

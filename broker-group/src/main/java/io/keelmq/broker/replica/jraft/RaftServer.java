@@ -116,12 +116,11 @@ public final class RaftServer {
 
   /** Closes the connections without a proof that their group has stopped accepting. */
   public void closeUnproved() {
-    closeIf(
-        connection ->
-            connection.isUnproved
-                && !(connection.group == null
-                    ? anyAcceptsUnproved()
-                    : connection.group.acceptsUnproved()));
+    closeIf(connection ->
+        connection.isUnproved
+            && !(connection.group == null
+                ? anyAcceptsUnproved()
+                : connection.group.acceptsUnproved()));
   }
 
   /**

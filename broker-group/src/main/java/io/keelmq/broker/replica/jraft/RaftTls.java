@@ -53,12 +53,11 @@ final class RaftTls {
         certificates
             .options()
             .authority()
-            .map(
-                file ->
-                    build(
-                        SslContextBuilder.forServer(certificates.keys())
-                            .trustManager(certificates.ofBrokers())
-                            .clientAuth(ClientAuth.REQUIRE)));
+            .map(file ->
+                build(
+                    SslContextBuilder.forServer(certificates.keys())
+                        .trustManager(certificates.ofBrokers())
+                        .clientAuth(ClientAuth.REQUIRE)));
   }
 
   /** The first handler of a connection that the server has accepted, if it has certificates. */
@@ -124,14 +123,13 @@ final class RaftTls {
         SslHandler handler = tls.newHandler(context.alloc());
         handler
             .handshakeFuture()
-            .addListener(
-                handshake -> {
-                  if (handshake.isSuccess()) {
-                    greeted(context.channel(), handler);
-                  } else {
-                    refuse(context.channel(), handshake.cause().toString());
-                  }
-                });
+            .addListener(handshake -> {
+              if (handshake.isSuccess()) {
+                greeted(context.channel(), handler);
+              } else {
+                refuse(context.channel(), handshake.cause().toString());
+              }
+            });
         context.pipeline().replace(this, "tls", handler);
       } else if (certificates.options().members() == TlsOptions.Members.REQUIRE) {
         in.skipBytes(in.readableBytes());

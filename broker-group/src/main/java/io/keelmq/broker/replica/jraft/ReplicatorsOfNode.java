@@ -38,6 +38,7 @@ final class ReplicatorsOfNode implements FollowerSends.Raft {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality")
   public boolean isReplicatorOf(PeerId follower, Object replicator) {
     return group.getReplicator(follower) == replicator;
   }
@@ -85,11 +86,11 @@ final class ReplicatorsOfNode implements FollowerSends.Raft {
 
   @Override
   public void execute(Runnable task) {
-    var unused = ThreadPoolsFactory.runInThread(groupId, task);
+    var _ = ThreadPoolsFactory.runInThread(groupId, task);
   }
 
   @Override
   public void schedule(Runnable task, long nanos) {
-    var unused = RaftTimers.after(nanos, task);
+    var _ = RaftTimers.after(nanos, task);
   }
 }

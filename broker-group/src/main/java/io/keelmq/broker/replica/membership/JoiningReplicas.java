@@ -60,12 +60,11 @@ final class JoiningReplicas {
   Map<String, Heard> heard() {
     long oldest = nanos.getAsLong() - TimeUnit.MILLISECONDS.toNanos(HEARD_MILLIS);
     var heard = new HashMap<String, Heard>();
-    reports.forEach(
-        (name, latest) -> {
-          if (latest.nanos() - oldest >= 0) {
-            heard.put(name, new Heard(latest.incarnation(), latest.caughtUp()));
-          }
-        });
+    reports.forEach((name, latest) -> {
+      if (latest.nanos() - oldest >= 0) {
+        heard.put(name, new Heard(latest.incarnation(), latest.caughtUp()));
+      }
+    });
     return heard;
   }
 

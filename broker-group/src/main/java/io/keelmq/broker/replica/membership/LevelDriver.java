@@ -163,12 +163,11 @@ public final class LevelDriver {
   private Map<PeerId, LevelRange> lately() {
     long oldest = nanos.getAsLong() - TimeUnit.MILLISECONDS.toNanos(HEARD_MILLIS);
     var heard = new HashMap<PeerId, LevelRange>();
-    reports.forEach(
-        (peer, latest) -> {
-          if (latest.nanos() - oldest >= 0) {
-            heard.put(peer, latest.levels());
-          }
-        });
+    reports.forEach((peer, latest) -> {
+      if (latest.nanos() - oldest >= 0) {
+        heard.put(peer, latest.levels());
+      }
+    });
     return heard;
   }
 

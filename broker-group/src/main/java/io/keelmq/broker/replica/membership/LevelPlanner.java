@@ -40,11 +40,10 @@ final class LevelPlanner {
     boolean supported =
         own.covers(next)
             && Stream.concat(others.voters().stream(), others.learners().stream())
-                .allMatch(
-                    peer ->
-                        heard.containsKey(peer)
-                            ? heard.get(peer).covers(next)
-                            : skipsDead && !others.alive().contains(peer));
+                .allMatch(peer ->
+                    heard.containsKey(peer)
+                        ? heard.get(peer).covers(next)
+                        : skipsDead && !others.alive().contains(peer));
     return supported ? OptionalInt.of(next) : OptionalInt.empty();
   }
 }

@@ -453,29 +453,27 @@ public final class MembershipDriver {
 
   /** Called on a JRaft thread. */
   private void ended(Step step, Status status) {
-    timer.execute(
-        () -> {
-          busy = false;
-          awaitsVoter = false;
-          if (status.isOk()) {
-            step();
-          } else {
-            LOG.warn("members did not change, trying again: step={} status={}", step, status);
-          }
-        });
+    timer.execute(() -> {
+      busy = false;
+      awaitsVoter = false;
+      if (status.isOk()) {
+        step();
+      } else {
+        LOG.warn("members did not change, trying again: step={} status={}", step, status);
+      }
+    });
   }
 
   private void proposed(LogCommand command, ProposalOutcome outcome) {
-    timer.execute(
-        () -> {
-          busy = false;
-          if (outcome instanceof ProposalOutcome.Applied) {
-            if (command.hasReplicaVotes()) {
-              beginNewTerm(command.getReplicaVotes().getNode());
-            }
-            step();
-          }
-        });
+    timer.execute(() -> {
+      busy = false;
+      if (outcome instanceof ProposalOutcome.Applied) {
+        if (command.hasReplicaVotes()) {
+          beginNewTerm(command.getReplicaVotes().getNode());
+        }
+        step();
+      }
+    });
   }
 
   /**

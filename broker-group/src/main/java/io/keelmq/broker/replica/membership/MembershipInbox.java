@@ -53,12 +53,11 @@ public final class MembershipInbox {
   public void heardLevels(String peer, LevelRange supported) {
     PeerId parsed = PeerId.parsePeer(peer);
     if (parsed != null) {
-      later(
-          () -> {
-            levels.heard(parsed, supported);
-            // Calls may be waiting for the level.
-            levels.poll(membership.isChanging());
-          });
+      later(() -> {
+        levels.heard(parsed, supported);
+        // Calls may be waiting for the level.
+        levels.poll(membership.isChanging());
+      });
     }
   }
 
@@ -75,15 +74,14 @@ public final class MembershipInbox {
   private <T> CompletableFuture<T> onTimer(Consumer<CompletableFuture<T>> task) {
     var done = new CompletableFuture<T>();
     try {
-      timer.execute(
-          () -> {
-            try {
-              task.accept(done);
-            } catch (RuntimeException e) {
-              LOG.error("a call about members failed", e);
-              done.completeExceptionally(e);
-            }
-          });
+      timer.execute(() -> {
+        try {
+          task.accept(done);
+        } catch (RuntimeException e) {
+          LOG.error("a call about members failed", e);
+          done.completeExceptionally(e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       done.completeExceptionally(
           new Refused(Refused.Reason.NOT_LEADER, "this replica is shutting down"));

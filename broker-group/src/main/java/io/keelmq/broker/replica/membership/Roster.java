@@ -22,11 +22,10 @@ public record Roster(ReplicaIdentity identity, StateView state) {
     return voters().stream()
         .filter(member -> member.raftAddress().equals(address))
         .findFirst()
-        .or(
-            () ->
-                identity.plan().members().stream()
-                    .filter(member -> member.raftAddress().equals(address))
-                    .findFirst());
+        .or(() ->
+            identity.plan().members().stream()
+                .filter(member -> member.raftAddress().equals(address))
+                .findFirst());
   }
 
   /** The name of the voter with this Raft identity; empty if none is known here. */

@@ -94,9 +94,8 @@ public final class CommittedLog implements MessageLog {
         ? Optional.empty()
         : MessageLog.super
             .records(run)
-            .map(
-                plain ->
-                    new LogRecord(run.logIndex(), term.getAsLong(), LogRecord.Type.DATA, plain));
+            .map(plain ->
+                new LogRecord(run.logIndex(), term.getAsLong(), LogRecord.Type.DATA, plain));
   }
 
   private Optional<ByteBuffer> alone(StoredRun run) {

@@ -51,12 +51,11 @@ final class EntryInFlight implements Closure {
       throw new IllegalStateException(
           "entry %d: %d replies for %d commands".formatted(index, replies.size(), commands.size()));
     }
-    end(
-        () -> {
-          for (int i = 0; i < commands.size(); i++) {
-            complete(commands.get(i), new ProposalOutcome.Applied(index, replies.get(i)));
-          }
-        });
+    end(() -> {
+      for (int i = 0; i < commands.size(); i++) {
+        complete(commands.get(i), new ProposalOutcome.Applied(index, replies.get(i)));
+      }
+    });
   }
 
   /** JRaft reports a failure, on one of its pool threads. */

@@ -365,15 +365,14 @@ public final class Proposer {
   private void ended(EntryInFlight entry, Runnable completion) {
     inFlight.remove(entry);
     // Queued before the next entry can be sent, so that no later outcome overtakes this one.
-    replies.dispatch(
-        () -> {
-          try {
-            completion.run();
-          } finally {
-            // Released last: answers that were not delivered yet count against the limit too.
-            memory.release(entry.bytes());
-          }
-        });
+    replies.dispatch(() -> {
+      try {
+        completion.run();
+      } finally {
+        // Released last: answers that were not delivered yet count against the limit too.
+        memory.release(entry.bytes());
+      }
+    });
     lock.lock();
     try {
       partial.ended(PendingCommand.weightOf(entry.commands()));

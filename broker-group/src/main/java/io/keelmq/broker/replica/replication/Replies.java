@@ -74,14 +74,13 @@ public final class Replies {
    */
   void dispatchBatch(Runnable batch) throws InterruptedException {
     batches.acquire();
-    dispatch(
-        () -> {
-          try {
-            run(batch);
-          } finally {
-            batches.release();
-          }
-        });
+    dispatch(() -> {
+      try {
+        run(batch);
+      } finally {
+        batches.release();
+      }
+    });
   }
 
   /** The number of queued answers. */

@@ -213,19 +213,17 @@ public final class TimeKeeper {
     long askedMillis = monotonicMillis();
     peers
         .read(voter)
-        .whenComplete(
-            (millis, failure) -> {
-              long answeredMillis = monotonicMillis();
-              timer.execute(
-                  () -> {
-                    if (failure == null) {
-                      of.answered(millis, askedMillis, answeredMillis);
-                    } else {
-                      of.failed();
-                    }
-                    endIfOver(of);
-                  });
-            });
+        .whenComplete((millis, failure) -> {
+          long answeredMillis = monotonicMillis();
+          timer.execute(() -> {
+            if (failure == null) {
+              of.answered(millis, askedMillis, answeredMillis);
+            } else {
+              of.failed();
+            }
+            endIfOver(of);
+          });
+        });
   }
 
   private void endIfOver(ClockPoll of) {
@@ -313,12 +311,11 @@ public final class TimeKeeper {
     group.propose(
         command,
         outcome ->
-            timer.execute(
-                () -> {
-                  proposed = false;
-                  offsetMillis = state.timeline().offsetMillis();
-                  nextPollMillis = monotonicMillis() + RETRY_MILLIS;
-                }));
+            timer.execute(() -> {
+              proposed = false;
+              offsetMillis = state.timeline().offsetMillis();
+              nextPollMillis = monotonicMillis() + RETRY_MILLIS;
+            }));
   }
 
   private void report(long errorMillis, long aheadMillis) {

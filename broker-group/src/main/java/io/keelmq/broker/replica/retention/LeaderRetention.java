@@ -171,16 +171,15 @@ public final class LeaderRetention {
 
   private void later(Runnable task) {
     try {
-      background.execute(
-          () -> {
-            try {
-              task.run();
-            } catch (RuntimeException e) {
-              // A store or log that fails has already notified its owner.
-              LOG.warn("no disk space was freed: {}", e.toString());
-              rest();
-            }
-          });
+      background.execute(() -> {
+        try {
+          task.run();
+        } catch (RuntimeException e) {
+          // A store or log that fails has already notified its owner.
+          LOG.warn("no disk space was freed: {}", e.toString());
+          rest();
+        }
+      });
     } catch (RejectedExecutionException e) {
       LOG.debug("the replica is closing, no disk space is freed", e);
     }
@@ -420,11 +419,10 @@ public final class LeaderRetention {
         relocation.next(
             policy.relocateBytesPerSecond(),
             (outcome, bytes) ->
-                later(
-                    () -> {
-                      credit -= bytes;
-                      ended(outcome, this::relocated);
-                    }));
+                later(() -> {
+                  credit -= bytes;
+                  ended(outcome, this::relocated);
+                }));
     if (!proposed) {
       later(this::step);
     }

@@ -122,7 +122,7 @@ public final class LiveBodies {
       if (found || spans.size() < ROWS_PER_READ) {
         return found;
       }
-      last = Optional.of(spans.get(spans.size() - 1));
+      last = Optional.of(spans.getLast());
     }
   }
 
@@ -218,6 +218,6 @@ public final class LiveBodies {
   }
 
   private static byte[] after(List<TableReads.Row> rows) {
-    return Keys.after(rows.get(rows.size() - 1).key());
+    return Keys.after(rows.getLast().key());
   }
 }

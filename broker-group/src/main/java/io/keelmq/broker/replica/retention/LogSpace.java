@@ -18,7 +18,7 @@ record LogSpace(List<SegmentSummary> sealed, long freeableBefore, long activeByt
   }
 
   private static long lastIndex(List<SegmentSummary> sealed) {
-    return sealed.isEmpty() ? 0 : sealed.get(sealed.size() - 1).lastIndex();
+    return sealed.isEmpty() ? 0 : sealed.getLast().lastIndex();
   }
 
   /** For more dead bytes than this, the snapshots that free them will follow. */

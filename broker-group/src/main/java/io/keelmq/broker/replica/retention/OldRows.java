@@ -83,7 +83,7 @@ final class OldRows {
     nextKey =
         read.size() < rowsPerRead
             ? Optional.empty()
-            : Optional.of(Keys.after(read.get(read.size() - 1).key()));
+            : Optional.of(Keys.after(read.getLast().key()));
     rowsPerRead = Math.min(MOST_ROWS, 2 * rowsPerRead);
     for (Row row : read) {
       long index = BodyRow.of(span.table(), row.key(), row.value()).address().logIndex();

@@ -178,15 +178,14 @@ final class QueueTrims {
       ends.values().removeIf(end -> end == 0);
     }
     var trims = new ArrayList<Trim>();
-    ends.forEach(
-        (queue, end) ->
-            trims.add(
-                Trim.newBuilder()
-                    .setTopicId(queue.topicId())
-                    .setQueue(queue.number())
-                    .setToOffset(end)
-                    .setKeepMillis(keepMillis)
-                    .build()));
+    ends.forEach((queue, end) ->
+        trims.add(
+            Trim.newBuilder()
+                .setTopicId(queue.topicId())
+                .setQueue(queue.number())
+                .setToOffset(end)
+                .setKeepMillis(keepMillis)
+                .build()));
     return trims;
   }
 

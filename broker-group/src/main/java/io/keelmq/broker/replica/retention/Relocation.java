@@ -98,24 +98,23 @@ final class Relocation {
     var places = new HashMap<Place, Planned>();
     for (int rows = 0; rows < MAX_PLANNED_ROWS && old.isSearching(); ) {
       rows +=
-          old.step(
-              (table, row) -> {
-                if (!which.test(table, row)) {
-                  return true;
-                }
-                if (table == Table.HELD) {
-                  var held = BodyAddresses.held(row.key(), row.value());
-                  of(places, new Place(held.run().address(), held.run().storedBytes()))
-                      .held()
-                      .add(held.key());
-                } else {
-                  var run = BodyAddresses.run(row.key(), row.value());
-                  of(places, new Place(run.run().address(), run.run().storedBytes()))
-                      .runs()
-                      .add(run.key());
-                }
-                return true;
-              });
+          old.step((table, row) -> {
+            if (!which.test(table, row)) {
+              return true;
+            }
+            if (table == Table.HELD) {
+              var held = BodyAddresses.held(row.key(), row.value());
+              of(places, new Place(held.run().address(), held.run().storedBytes()))
+                  .held()
+                  .add(held.key());
+            } else {
+              var run = BodyAddresses.run(row.key(), row.value());
+              of(places, new Place(run.run().address(), run.run().storedBytes()))
+                  .runs()
+                  .add(run.key());
+            }
+            return true;
+          });
     }
     places.values().stream()
         .sorted(

@@ -92,15 +92,14 @@ public final class RowLedger implements RowObserver {
 
   @Override
   public void commit(Function<Table, Map<byte[], Optional<byte[]>>> batch, Runnable write) {
-    update(
-        () -> {
-          var changes = new ArrayList<Change>();
-          for (Table table : BodyRow.TABLES) {
-            batch.apply(table).forEach((key, value) -> compare(table, key, value, changes));
-          }
-          write.run();
-          count(changes);
-        });
+    update(() -> {
+      var changes = new ArrayList<Change>();
+      for (Table table : BodyRow.TABLES) {
+        batch.apply(table).forEach((key, value) -> compare(table, key, value, changes));
+      }
+      write.run();
+      count(changes);
+    });
   }
 
   @Override
@@ -127,11 +126,10 @@ public final class RowLedger implements RowObserver {
 
   /** Counts up to this many of the rows that are not counted yet. Commits wait meanwhile. */
   void countMore(int rows) {
-    update(
-        () -> {
-          count(counted.next(store, rows).stream().map(row -> new Change(row, 1)).toList());
-          isComplete = counted.isOver();
-        });
+    update(() -> {
+      count(counted.next(store, rows).stream().map(row -> new Change(row, 1)).toList());
+      isComplete = counted.isOver();
+    });
   }
 
   /**
@@ -140,11 +138,10 @@ public final class RowLedger implements RowObserver {
    * @param archivedIndex the rows of earlier entries do not need them
    */
   Optional<Long> neededFrom(long archivedIndex) {
-    return query(
-        () -> {
-          checkAndWrite(false);
-          return oldestEntry(archivedIndex);
-        });
+    return query(() -> {
+      checkAndWrite(false);
+      return oldestEntry(archivedIndex);
+    });
   }
 
   /** The same without the cost of checking the tallies, and so no reason to delete anything. */
@@ -168,11 +165,10 @@ public final class RowLedger implements RowObserver {
   }
 
   private Optional<List<Tally>> bodiesFrom(long index) {
-    return query(
-        () -> {
-          checkAndWrite(false);
-          return List.copyOf(segments.from(index).values());
-        });
+    return query(() -> {
+      checkAndWrite(false);
+      return List.copyOf(segments.from(index).values());
+    });
   }
 
   /**
@@ -181,15 +177,14 @@ public final class RowLedger implements RowObserver {
    * @param toIndex exclusive
    */
   Optional<Pinned> pin(long fromIndex, long toIndex) {
-    return query(
-        () -> {
-          checkAndWrite(false);
-          var lastIndexes = new TreeMap<Long, Long>();
-          segments.from(fromIndex).entrySet().stream()
-              .takeWhile(tally -> tally.getKey() < toIndex)
-              .forEach(tally -> lastIndexes.put(tally.getKey(), tally.getValue().high()));
-          return new Pinned(store.pin(), lastIndexes);
-        });
+    return query(() -> {
+      checkAndWrite(false);
+      var lastIndexes = new TreeMap<Long, Long>();
+      segments.from(fromIndex).entrySet().stream()
+          .takeWhile(tally -> tally.getKey() < toIndex)
+          .forEach(tally -> lastIndexes.put(tally.getKey(), tally.getValue().high()));
+      return new Pinned(store.pin(), lastIndexes);
+    });
   }
 
   /** The next spans of the segments from one entry to another, oldest segment first. */
@@ -221,11 +216,10 @@ public final class RowLedger implements RowObserver {
   }
 
   private void update(Runnable action) {
-    locked(
-        () -> {
-          action.run();
-          return Optional.empty();
-        });
+    locked(() -> {
+      action.run();
+      return Optional.empty();
+    });
   }
 
   private <T> Optional<T> query(Supplier<T> result) {
@@ -356,12 +350,11 @@ public final class RowLedger implements RowObserver {
       throw new Miscount(
           "expected " + pending + " pending runs, found " + tallies.get(Tallies.Key.PENDING));
     }
-    tallies.forEachChanged(
-        (key, runs) -> {
-          if (key.isOfQueue()) {
-            checkQueue(key.id(), key.number(), runs.messages());
-          }
-        });
+    tallies.forEachChanged((key, runs) -> {
+      if (key.isOfQueue()) {
+        checkQueue(key.id(), key.number(), runs.messages());
+      }
+    });
   }
 
   private void checkQueue(long topicId, int queue, long messages) {

@@ -70,11 +70,8 @@ public final class OpenSnapshot implements SnapshotCopy {
             .setCrc32C(listed.checksum());
     listed
         .content()
-        .ifPresent(
-            held ->
-                file.setSealed(true)
-                    .setLastIndex(held.lastIndex())
-                    .setContentCrc32C(held.checksum()));
+        .ifPresent(held ->
+            file.setSealed(true).setLastIndex(held.lastIndex()).setContentCrc32C(held.checksum()));
     return file.build();
   }
 

@@ -98,7 +98,7 @@ final class SnapshotDownload extends SnapshotCopier {
         new RemoteFiles(
             (request, done) -> {
               // The closure gets the result, and every failure.
-              var unused = client.getFile(endpoint, request, PIECE_LIMIT_MILLIS, done);
+              var _ = client.getFile(endpoint, request, PIECE_LIMIT_MILLIS, done);
             },
             readerId,
             raftOptions.getMaxByteCountPerRpc(),

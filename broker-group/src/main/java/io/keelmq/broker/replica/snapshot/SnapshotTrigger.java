@@ -140,11 +140,10 @@ public final class SnapshotTrigger {
     notBeforeNanos = now + RETRY_NANOS;
     succeeded = false;
     now()
-        .whenComplete(
-            (taken, failure) -> {
-              succeeded = failure == null;
-              report(failure);
-            });
+        .whenComplete((taken, failure) -> {
+          succeeded = failure == null;
+          report(failure);
+        });
   }
 
   /**
@@ -168,11 +167,10 @@ public final class SnapshotTrigger {
       return;
     }
     try {
-      thread.execute(
-          () -> {
-            releasing.set(false);
-            storage.releaseLent(diskLow.getAsBoolean());
-          });
+      thread.execute(() -> {
+        releasing.set(false);
+        storage.releaseLent(diskLow.getAsBoolean());
+      });
     } catch (RejectedExecutionException e) {
       LOG.debug("the replica is closing", e);
     }
@@ -199,17 +197,15 @@ public final class SnapshotTrigger {
     try {
       // Replacing a snapshot deletes files, and neither the timer nor the caller should wait for
       // that.
-      thread.execute(
-          () -> {
-            // The snapshot may link to segments that are deleted from here on.
-            long unlinked = counters.freedBytes.get();
-            ask(
-                failure -> {
-                  busy.set(false);
-                  failure.ifPresentOrElse(
-                      done::completeExceptionally, () -> done.complete(taken(began, unlinked)));
-                });
-          });
+      thread.execute(() -> {
+        // The snapshot may link to segments that are deleted from here on.
+        long unlinked = counters.freedBytes.get();
+        ask(failure -> {
+          busy.set(false);
+          failure.ifPresentOrElse(
+              done::completeExceptionally, () -> done.complete(taken(began, unlinked)));
+        });
+      });
     } catch (RejectedExecutionException e) {
       busy.set(false);
       done.completeExceptionally(refused("this replica is shutting down"));
@@ -234,10 +230,9 @@ public final class SnapshotTrigger {
       return;
     }
     try {
-      raft.snapshot(
-          status ->
-              done.accept(
-                  status.isOk() ? Optional.empty() : Optional.of(refused(status.getErrorMsg()))));
+      raft.snapshot(status ->
+          done.accept(
+              status.isOk() ? Optional.empty() : Optional.of(refused(status.getErrorMsg()))));
     } catch (RuntimeException e) {
       done.accept(Optional.of(refused(e.getMessage())));
     }

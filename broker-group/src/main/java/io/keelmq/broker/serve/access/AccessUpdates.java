@@ -99,11 +99,10 @@ public final class AccessUpdates implements AutoCloseable {
   private void updateSoon() {
     if (!scheduled.getAndSet(true)) {
       try {
-        lists.execute(
-            () -> {
-              scheduled.set(false);
-              attempt(this::update);
-            });
+        lists.execute(() -> {
+          scheduled.set(false);
+          attempt(this::update);
+        });
       } catch (RejectedExecutionException e) {
         LOG.debug("the broker stops", e);
       }

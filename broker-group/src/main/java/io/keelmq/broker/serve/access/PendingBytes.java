@@ -32,7 +32,7 @@ final class PendingBytes {
       counted = 0;
       after = Optional.empty();
     } else {
-      after = Optional.of(page.get(page.size() - 1).id());
+      after = Optional.of(page.getLast().id());
     }
     return Math.max(lastTotal, counted);
   }

@@ -58,33 +58,30 @@ final class StorageUse {
     metered.keySet().retainAll(replicas.keySet());
     var totals = new HashMap<Meter, Long>();
     var seen = new HashSet<Pending>();
-    replicas.forEach(
-        (group, replica) -> {
-          StateView state = replica.state();
-          TopicSelection topics =
-              metered.computeIfAbsent(
-                  group, first -> new TopicSelection(topic -> !paying(meters, topic).isEmpty()));
-          Set<Long> withPending = meters.isEmpty() ? Set.of() : state.topicsWithHeld();
-          for (Topic topic : meters.isEmpty() ? List.<Topic>of() : topics.in(state)) {
-            List<Meter> paying = paying(meters, topic);
-            if (withPending.contains(topic.id())) {
-              var key = new Pending(group, topic.id());
-              seen.add(key);
-              long bytes =
-                  pending
-                      .computeIfAbsent(key, first -> new PendingBytes())
-                      .advance(state, topic.id());
-              paying.forEach(meter -> totals.merge(meter, bytes, Long::sum));
-            }
-            for (int number : topic.ownQueues()) {
-              long bytes =
-                  queues
-                      .of(group, replica, topic.id(), number, state.bounds(topic.id(), number))
-                      .measured();
-              paying.forEach(meter -> totals.merge(meter, bytes, Long::sum));
-            }
-          }
-        });
+    replicas.forEach((group, replica) -> {
+      StateView state = replica.state();
+      TopicSelection topics =
+          metered.computeIfAbsent(
+              group, first -> new TopicSelection(topic -> !paying(meters, topic).isEmpty()));
+      Set<Long> withPending = meters.isEmpty() ? Set.of() : state.topicsWithHeld();
+      for (Topic topic : meters.isEmpty() ? List.<Topic>of() : topics.in(state)) {
+        List<Meter> paying = paying(meters, topic);
+        if (withPending.contains(topic.id())) {
+          var key = new Pending(group, topic.id());
+          seen.add(key);
+          long bytes =
+              pending.computeIfAbsent(key, first -> new PendingBytes()).advance(state, topic.id());
+          paying.forEach(meter -> totals.merge(meter, bytes, Long::sum));
+        }
+        for (int number : topic.ownQueues()) {
+          long bytes =
+              queues
+                  .of(group, replica, topic.id(), number, state.bounds(topic.id(), number))
+                  .measured();
+          paying.forEach(meter -> totals.merge(meter, bytes, Long::sum));
+        }
+      }
+    });
     queues.endRound();
     pending.keySet().retainAll(seen);
     meters.forEach(meter -> meter.setStored(totals.getOrDefault(meter, 0L)));
@@ -98,9 +95,8 @@ final class StorageUse {
     return subject.startsWith(Quotas.USER)
         ? accounts
             .find(subject.substring(Quotas.USER.length()))
-            .filter(
-                user ->
-                    user.isSuper() || user.rights().allowSomewhere(Need.topic(topic, Action.PUB)))
+            .filter(user ->
+                user.isSuper() || user.rights().allowSomewhere(Need.topic(topic, Action.PUB)))
             .isPresent()
         : subject.equals(Need.TOPIC + topic);
   }

@@ -80,12 +80,11 @@ public final class AdminChanges {
   }
 
   static <R> AtLeader<R> converting(AtLeader<Reply> call, Function<Reply, Optional<R>> response) {
-    return call.map(
-        reply ->
-            response
-                .apply(reply)
-                .<Answer<R>>map(Answer.Final::new)
-                .orElseGet(() -> new Answer.Refused<>(ReplyMapper.unexpected(reply))));
+    return call.map(reply ->
+        response
+            .apply(reply)
+            .<Answer<R>>map(Answer.Final::new)
+            .orElseGet(() -> new Answer.Refused<>(ReplyMapper.unexpected(reply))));
   }
 
   /** Returns what is wrong with a group's settings for filters, if anything is. */
@@ -122,12 +121,11 @@ public final class AdminChanges {
     return context
         .change(
             request.getOrigin(), Commands.of(settings.toProto(name)), () -> made(name, settings))
-        .then(
-            made ->
-                wanted.hasFilterKeepMillis()
-                        && made.getFilterKeepMillis() != wanted.getFilterKeepMillis()
-                    ? context.change(Commands.of(alter), () -> made(name, settings))
-                    : done -> done.accept(new Answer.Final<>(made)));
+        .then(made ->
+            wanted.hasFilterKeepMillis()
+                    && made.getFilterKeepMillis() != wanted.getFilterKeepMillis()
+                ? context.change(Commands.of(alter), () -> made(name, settings))
+                : done -> done.accept(new Answer.Final<>(made)));
   }
 
   AtLeader<ConsumerGroup> alterGroup(AlterConsumerGroupRequest request) {
@@ -228,12 +226,8 @@ public final class AdminChanges {
 
   static List<LogQueueOffset> logged(List<QueueOffset> offsets) {
     return offsets.stream()
-        .map(
-            to ->
-                LogQueueOffset.newBuilder()
-                    .setQueue(to.getQueue())
-                    .setOffset(to.getOffset())
-                    .build())
+        .map(to ->
+            LogQueueOffset.newBuilder().setQueue(to.getQueue()).setOffset(to.getOffset()).build())
         .toList();
   }
 
@@ -257,11 +251,10 @@ public final class AdminChanges {
     return new BaselineCheck(
             context, request.getBaseline(), request.getTopic(), request.getConsumerGroup())
         .propose(Commands.of(seek), command -> context.propose(request.getOrigin(), command))
-        .map(
-            reply ->
-                reply instanceof Reply.Epoch epoch
-                    ? new Answer.Final<>(moved(state, request, topic, epoch.epoch(), offsets))
-                    : new Answer.Refused<>(ReplyMapper.unexpected(reply)));
+        .map(reply ->
+            reply instanceof Reply.Epoch epoch
+                ? new Answer.Final<>(moved(state, request, topic, epoch.epoch(), offsets))
+                : new Answer.Refused<>(ReplyMapper.unexpected(reply)));
   }
 
   private static GetOffsetsResponse moved(

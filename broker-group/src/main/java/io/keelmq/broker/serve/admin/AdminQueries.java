@@ -74,13 +74,12 @@ final class AdminQueries {
     StateRecords.ConsumerGroup group =
         state
             .consumerGroup(name)
-            .orElseThrow(
-                () ->
-                    new ReadStarts.InvalidRequest(
-                        Code.CONSUMER_GROUP_NOT_FOUND,
-                        "consumer group "
-                            + name
-                            + " does not exist: create it, or let its first consumer do so"));
+            .orElseThrow(() ->
+                new ReadStarts.InvalidRequest(
+                    Code.CONSUMER_GROUP_NOT_FOUND,
+                    "consumer group "
+                        + name
+                        + " does not exist: create it, or let its first consumer do so"));
     var description =
         ConsumerGroupDescription.newBuilder().setConsumerGroup(ReplyMapper.group(group));
     QueueLag.ofImported(state, group).forEach(lag -> description.addImported(progress(group, lag)));
@@ -90,13 +89,12 @@ final class AdminQueries {
         .distinct()
         .flatMap(topic -> state.topic(topic).stream())
         .toList()
-        .forEach(
-            topic -> {
-              Missed missed = state.missed(group.id(), topic.id());
-              if (!missed.equals(Missed.NONE)) {
-                description.putMissed(topic.name(), ReplyMapper.missed(missed, state.timeline()));
-              }
-            });
+        .forEach(topic -> {
+          Missed missed = state.missed(group.id(), topic.id());
+          if (!missed.equals(Missed.NONE)) {
+            description.putMissed(topic.name(), ReplyMapper.missed(missed, state.timeline()));
+          }
+        });
     description.getQueuesList().stream()
         .map(QueueProgress::getTopic)
         .distinct()
@@ -120,15 +118,14 @@ final class AdminQueries {
       }
     }
     return filters.stream()
-        .map(
-            filter ->
-                GroupFilter.newBuilder()
-                    .setTopic(topic.name())
-                    .setExpression(filter.text().expression())
-                    .setSql(filter.text().kind() == FilterText.Kind.SQL)
-                    .setWaiting(waiting.getOrDefault(filter.number(), 0L))
-                    .setLeftMillis(state.timeline().clockMillis(filter.leftMillis()))
-                    .build())
+        .map(filter ->
+            GroupFilter.newBuilder()
+                .setTopic(topic.name())
+                .setExpression(filter.text().expression())
+                .setSql(filter.text().kind() == FilterText.Kind.SQL)
+                .setWaiting(waiting.getOrDefault(filter.number(), 0L))
+                .setLeftMillis(state.timeline().clockMillis(filter.leftMillis()))
+                .build())
         .toList();
   }
 
@@ -168,11 +165,10 @@ final class AdminQueries {
     response.getCoveredBuilder().addAllQueues(topic.readableQueues());
     var offsets = new TreeMap<Integer, Long>();
     state.consumerGroup(consumerGroup).stream()
-        .flatMap(
-            group ->
-                Stream.concat(
-                    state.imported(group, topic.id()).stream(),
-                    state.progress(group, topic.id()).stream()))
+        .flatMap(group ->
+            Stream.concat(
+                state.imported(group, topic.id()).stream(),
+                state.progress(group, topic.id()).stream()))
         .forEach(progress -> offsets.put(progress.queue(), progress.committedOffset()));
     offsets.forEach(
         (queue, offset) -> response.addOffsetsBuilder().setQueue(queue).setOffset(offset));

@@ -345,11 +345,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         RequestChecks.consumerGroup(group.getConsumerGroup())
             .or(() -> RequestChecks.kind(group.getKind()))
             .or(() -> AdminChanges.checkFilterSettings(group))
-            .or(
-                () ->
-                    group.hasLite()
-                        ? RequestChecks.topic(group.getLite().getTopic())
-                        : Optional.empty())
+            .or(() ->
+                group.hasLite()
+                    ? RequestChecks.topic(group.getLite().getTopic())
+                    : Optional.empty())
             .or(() -> AdminChanges.checkRetryDelays(group.getRetryDelaysMillisCount()))
             .or(catalogue::checkIsFirst),
         AdminGrpc.getCreateConsumerGroupMethod(),
@@ -364,11 +363,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         caller,
         RequestChecks.consumerGroup(request.getConsumerGroup())
             .or(() -> AdminChanges.checkRetryDelays(request.getRetryDelays().getMillisCount()))
-            .or(
-                () ->
-                    request.hasLite()
-                        ? RequestChecks.topic(request.getLite().getTopic())
-                        : Optional.empty())
+            .or(() ->
+                request.hasLite()
+                    ? RequestChecks.topic(request.getLite().getTopic())
+                    : Optional.empty())
             .or(catalogue::checkIsFirst),
         AdminGrpc.getAlterConsumerGroupMethod(),
         request,
@@ -456,11 +454,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     query(
         caller,
         groupAndTopic(request.getConsumerGroup(), request.getTopic())
-            .or(
-                () ->
-                    LeaderForwarder.namesGroup()
-                        ? Optional.empty()
-                        : context.checkWholeAnswer(request.getTopic())),
+            .or(() ->
+                LeaderForwarder.namesGroup()
+                    ? Optional.empty()
+                    : context.checkWholeAnswer(request.getTopic())),
         state -> AdminQueries.offsets(state, request.getConsumerGroup(), request.getTopic()));
   }
 
@@ -513,14 +510,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     Observers.calm(caller);
     context.call(
         Context.current()
-            .wrap(
-                () ->
-                    LeaderCall.startOnce(
-                        context,
-                        AdminGrpc.getTransferLeadershipMethod(),
-                        request,
-                        done -> transfer(node, done),
-                        caller)),
+            .wrap(() ->
+                LeaderCall.startOnce(
+                    context,
+                    AdminGrpc.getTransferLeadershipMethod(),
+                    request,
+                    done -> transfer(node, done),
+                    caller)),
         why -> caller.onError(context.refuse(why)));
   }
 
@@ -803,9 +799,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   private void afterReadPoint(StreamObserver<?> caller, Optional<RpcError> refusal, Runnable then) {
     Observers.calm(caller);
     Optional<RpcError> why =
-        refusal.or(
-            () ->
-                context.initialized() ? Optional.empty() : Optional.of(RpcError.notInitialized()));
+        refusal.or(() ->
+            context.initialized() ? Optional.empty() : Optional.of(RpcError.notInitialized()));
     if (why.isPresent()) {
       caller.onError(context.refuse(why.get()));
       return;

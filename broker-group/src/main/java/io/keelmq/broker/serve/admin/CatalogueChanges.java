@@ -83,16 +83,13 @@ final class CatalogueChanges {
     return state
         .topic(topic)
         .map(state::isRetryTopic)
-        .orElseGet(
-            () ->
-                context
-                    .groups()
-                    .topic(topic)
-                    .filter(
-                        layout ->
-                            layout.version() == 0
-                                && layout.queuesOf(context.groups().first()).isEmpty())
-                    .isPresent());
+        .orElseGet(() ->
+            context
+                .groups()
+                .topic(topic)
+                .filter(layout ->
+                    layout.version() == 0 && layout.queuesOf(context.groups().first()).isEmpty())
+                .isPresent());
   }
 
   private static boolean holdsDeadLetters(String topic) {
@@ -188,11 +185,10 @@ final class CatalogueChanges {
   /** The lowest queue of a dead letter topic that another broker group has. */
   private int freeQueues(String topic) {
     return context.groups().topic(topic).stream()
-        .flatMap(
-            layout ->
-                layout.groups().stream()
-                    .filter(group -> !group.equals(context.group()))
-                    .flatMap(group -> layout.queuesOf(group).stream()))
+        .flatMap(layout ->
+            layout.groups().stream()
+                .filter(group -> !group.equals(context.group()))
+                .flatMap(group -> layout.queuesOf(group).stream()))
         .min(Integer::compare)
         .orElse(Limits.MAX_QUEUES);
   }
@@ -245,11 +241,10 @@ final class CatalogueChanges {
       return;
     }
     try {
-      change.run(
-          answer -> {
-            changing.remove(topic);
-            done.accept(answer);
-          });
+      change.run(answer -> {
+        changing.remove(topic);
+        done.accept(answer);
+      });
     } catch (RuntimeException e) {
       changing.remove(topic);
       throw e;
@@ -259,22 +254,21 @@ final class CatalogueChanges {
   /** Another change may spread the topic just before this one is applied. */
   private AtLeader<Topic> unlessSpread(AlterTopicRequest request, AtLeader<Topic> here) {
     return done ->
-        here.run(
-            answer -> {
-              if (!(answer instanceof Answer.Refused)) {
-                done.accept(answer);
-                return;
-              }
-              context.call(
-                  () -> {
-                    if (isInCatalogue(request.getTopic())) {
-                      placer.alter(request).run(done);
-                    } else {
-                      done.accept(answer);
-                    }
-                  },
-                  full -> done.accept(new Answer.NotDone<>(full)));
-            });
+        here.run(answer -> {
+          if (!(answer instanceof Answer.Refused)) {
+            done.accept(answer);
+            return;
+          }
+          context.call(
+              () -> {
+                if (isInCatalogue(request.getTopic())) {
+                  placer.alter(request).run(done);
+                } else {
+                  done.accept(answer);
+                }
+              },
+              full -> done.accept(new Answer.NotDone<>(full)));
+        });
   }
 
   private AtLeader<Topic> alterDeadLetters(

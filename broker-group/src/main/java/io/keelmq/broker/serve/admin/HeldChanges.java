@@ -96,16 +96,15 @@ public final class HeldChanges {
             .setCommit(commit)
             .build(),
         done ->
-            decide.run(
-                answer -> {
-                  // The only precondition of a commit is that its message was not rolled back.
-                  if (commit
-                      && answer instanceof LeaderCall.Answer.Refused<?> refused
-                      && refused.why().code() == Code.PRECONDITION_FAILED) {
-                    holder.stats().lateCommits.add(topic, message, holder.now());
-                  }
-                  done.accept(answer);
-                }),
+            decide.run(answer -> {
+              // The only precondition of a commit is that its message was not rolled back.
+              if (commit
+                  && answer instanceof LeaderCall.Answer.Refused<?> refused
+                  && refused.why().code() == Code.PRECONDITION_FAILED) {
+                holder.stats().lateCommits.add(topic, message, holder.now());
+              }
+              done.accept(answer);
+            }),
         caller);
   }
 }

@@ -44,14 +44,10 @@ final class LiteListing {
     List<String> bounds =
         Stream.of(request.getPrefix(), request.getAfter()).filter(text -> !text.isEmpty()).toList();
     return RequestChecks.topic(request.getTopic())
-        .or(
-            () ->
-                hasGroup
-                    ? RequestChecks.consumerGroup(request.getConsumerGroup())
-                    : Optional.empty())
-        .or(
-            () ->
-                Names.checkLiteNames(bounds).map(why -> new RpcError(Code.ILLEGAL_LITE_NAME, why)));
+        .or(() ->
+            hasGroup ? RequestChecks.consumerGroup(request.getConsumerGroup()) : Optional.empty())
+        .or(() ->
+            Names.checkLiteNames(bounds).map(why -> new RpcError(Code.ILLEGAL_LITE_NAME, why)));
   }
 
   static ListLiteNamesResponse page(StateView state, ListLiteNamesRequest request)
@@ -67,14 +63,13 @@ final class LiteListing {
         request.getClientId().isEmpty()
             ? lite.names(request.getPrefix(), request.getAfter(), max + 1)
             : groupId
-                .map(
-                    id ->
-                        lite.namesOf(
-                            id,
-                            request.getClientId(),
-                            request.getPrefix(),
-                            request.getAfter(),
-                            max + 1))
+                .map(id ->
+                    lite.namesOf(
+                        id,
+                        request.getClientId(),
+                        request.getPrefix(),
+                        request.getAfter(),
+                        max + 1))
                 .orElse(List.of());
     var page =
         ListLiteNamesResponse.newBuilder()
@@ -83,11 +78,10 @@ final class LiteListing {
     for (String name : names.subList(0, Math.min(max, names.size()))) {
       LiteName.Builder line = page.addNamesBuilder().setName(name);
       lite.name(name)
-          .ifPresent(
-              found ->
-                  line.setFirstOffset(found.first())
-                      .setEndOffset(found.end())
-                      .setLastSendMillis(found.lastSendMillis()));
+          .ifPresent(found ->
+              line.setFirstOffset(found.first())
+                  .setEndOffset(found.end())
+                  .setLastSendMillis(found.lastSendMillis()));
       groupId.ifPresent(id -> addProgress(line, lite, id));
     }
     return page.build();
@@ -110,10 +104,9 @@ final class LiteListing {
     line.setSubscriberCount(subscribers.size())
         .addAllSubscribers(subscribers.stream().limit(LISTED_SUBSCRIBERS).toList());
     lite.standing(groupId, line.getName())
-        .ifPresent(
-            standing ->
-                line.setCommittedOffset(standing.committed())
-                    .setLag(standing.lag())
-                    .setLeasedTo(standing.leasedTo()));
+        .ifPresent(standing ->
+            line.setCommittedOffset(standing.committed())
+                .setLag(standing.lag())
+                .setLeasedTo(standing.leasedTo()));
   }
 }

@@ -66,10 +66,9 @@ public record LiteSync(ServerContext context, SyncLiteNamesRequest request)
     }
     return RequestChecks.consumerGroup(request.getConsumerGroup())
         .or(() -> RequestChecks.topic(request.getTopic()))
-        .or(
-            () ->
-                Names.checkLiteNames(request.getNamesList())
-                    .map(why -> new RpcError(Code.ILLEGAL_LITE_NAME, why)));
+        .or(() ->
+            Names.checkLiteNames(request.getNamesList())
+                .map(why -> new RpcError(Code.ILLEGAL_LITE_NAME, why)));
   }
 
   @Override

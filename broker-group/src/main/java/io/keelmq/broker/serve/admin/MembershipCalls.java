@@ -129,9 +129,8 @@ record MembershipCalls(Membership membership) {
       Supplier<CompletableFuture<T>> step, Function<T, Answer<R>> answer) {
     return done ->
         step.get()
-            .whenComplete(
-                (result, failure) ->
-                    done.accept(failure == null ? answer.apply(result) : failed(failure)));
+            .whenComplete((result, failure) ->
+                done.accept(failure == null ? answer.apply(result) : failed(failure)));
   }
 
   private static <R> Answer<R> failed(Throwable failure) {

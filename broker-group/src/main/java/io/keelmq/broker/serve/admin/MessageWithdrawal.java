@@ -115,16 +115,14 @@ record MessageWithdrawal(ServerContext context) {
       StateView state, Topic topic, ConsumerGroup group, Batch holder) {
     int most = Limits.MAX_BATCHES_PER_QUEUE;
     return topic.ownQueues().stream()
-        .flatMap(
-            queue ->
-                state.leased(group.id(), topic.id(), queue, Optional.empty(), most).stream()
-                    .filter(holder::isOfSamePoll)
-                    .map(
-                        batch ->
-                            WithdrawMessage.Lease.newBuilder()
-                                .setQueue(queue)
-                                .setId(batch.id().toProto())
-                                .build()))
+        .flatMap(queue ->
+            state.leased(group.id(), topic.id(), queue, Optional.empty(), most).stream()
+                .filter(holder::isOfSamePoll)
+                .map(batch ->
+                    WithdrawMessage.Lease.newBuilder()
+                        .setQueue(queue)
+                        .setId(batch.id().toProto())
+                        .build()))
         .limit(Limits.MAX_SETTLEMENTS)
         .toList();
   }

@@ -25,15 +25,14 @@ interface PlannedChange<R> {
   }
 
   static <R> AtLeader<R> of(ServerContext context, PlannedChange<R> change) {
-    return context.atReadPoint(
-        done -> {
-          try {
-            change.plan(context.replica().state()).run(done);
-          } catch (ReadStarts.InvalidRequest invalid) {
-            done.accept(new Answer.Refused<>(invalid.why()));
-          } catch (RunRecords.NotReadable e) {
-            done.accept(new Answer.NotDone<>(RpcError.noLeader(e.getMessage())));
-          }
-        });
+    return context.atReadPoint(done -> {
+      try {
+        change.plan(context.replica().state()).run(done);
+      } catch (ReadStarts.InvalidRequest invalid) {
+        done.accept(new Answer.Refused<>(invalid.why()));
+      } catch (RunRecords.NotReadable e) {
+        done.accept(new Answer.NotDone<>(RpcError.noLeader(e.getMessage())));
+      }
+    });
   }
 }

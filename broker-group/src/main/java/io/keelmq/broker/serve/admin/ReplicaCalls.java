@@ -83,13 +83,12 @@ final class ReplicaCalls {
     answer(
         control
             .snapshotNow()
-            .thenApply(
-                taken ->
-                    TakeSnapshotResponse.newBuilder()
-                        .setIndex(taken.index())
-                        .setBytes(taken.bytes())
-                        .setMillis(taken.millis())
-                        .build()),
+            .thenApply(taken ->
+                TakeSnapshotResponse.newBuilder()
+                    .setIndex(taken.index())
+                    .setBytes(taken.bytes())
+                    .setMillis(taken.millis())
+                    .build()),
         caller);
   }
 
@@ -99,17 +98,16 @@ final class ReplicaCalls {
 
   /** Blocks no thread until the result is there. */
   private <R> void answer(CompletableFuture<R> result, StreamObserver<R> caller) {
-    result.whenComplete(
-        (response, failure) ->
-            context.call(
-                () -> {
-                  if (failure == null) {
-                    Observers.respond(caller, response);
-                  } else {
-                    caller.onError(context.refuse(refusal(failure)));
-                  }
-                },
-                why -> caller.onError(context.refuse(why))));
+    result.whenComplete((response, failure) ->
+        context.call(
+            () -> {
+              if (failure == null) {
+                Observers.respond(caller, response);
+              } else {
+                caller.onError(context.refuse(refusal(failure)));
+              }
+            },
+            why -> caller.onError(context.refuse(why))));
   }
 
   /** Converts the failure of one of the replica's futures to an error. */

@@ -77,20 +77,19 @@ final class SnapshotSending {
     }
     control
         .lendSnapshot()
-        .whenComplete(
-            (snapshot, failure) -> {
-              if (failure != null) {
-                sending.set(false);
-                receiver.refuse(ReplicaCalls.refusal(failure));
-                return;
-              }
-              var thread =
-                  context
-                      .port()
-                      .scheduler()
-                      .thread("keelmq-snapshot-sending", () -> send(snapshot, request, receiver));
-              thread.start();
-            });
+        .whenComplete((snapshot, failure) -> {
+          if (failure != null) {
+            sending.set(false);
+            receiver.refuse(ReplicaCalls.refusal(failure));
+            return;
+          }
+          var thread =
+              context
+                  .port()
+                  .scheduler()
+                  .thread("keelmq-snapshot-sending", () -> send(snapshot, request, receiver));
+          thread.start();
+        });
   }
 
   private void send(SnapshotCopy snapshot, CopySnapshotRequest request, Receiver receiver) {

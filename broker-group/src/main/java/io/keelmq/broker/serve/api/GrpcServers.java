@@ -438,9 +438,8 @@ public final class GrpcServers {
         .flowControlWindow(RequestGate.FIRST_WINDOW_BYTES)
         .addStreamTracerFactory(gate.tracer())
         .addStreamTracerFactory(
-            connections.tracer(
-                (method, headers) ->
-                    stickyCalls.test(method, headers) && !LeaderForwarder.isFromBroker(headers)))
+            connections.tracer((method, headers) ->
+                stickyCalls.test(method, headers) && !LeaderForwarder.isFromBroker(headers)))
         .maxConcurrentCallsPerConnection(port.clientLimits().scaled(MAX_CALLS_PER_CONNECTION))
         .handshakeTimeout(TlsOrPlaintext.GREETING_WITHIN.toMillis(), TimeUnit.MILLISECONDS)
         .permitKeepAliveTime(PINGS_PERMITTED_EVERY.toMillis(), TimeUnit.MILLISECONDS)

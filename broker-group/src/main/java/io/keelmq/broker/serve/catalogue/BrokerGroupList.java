@@ -120,24 +120,23 @@ public final class BrokerGroupList {
     // Another group may be added at the same time, in this place.
     first
         .change(Commands.of(PutBrokerGroups.newBuilder().addAllBrokerGroups(all)), () -> name)
-        .run(
-            answer ->
-                first.call(
-                    () -> {
-                      if (answer instanceof Answer.Final) {
-                        addedOrAgain(name, done);
-                      } else if (answer instanceof Answer.Refused
-                          && !known(first, first.replica().state()).names().equals(names)) {
-                        add(name).run(done);
-                      } else {
-                        done.accept(answer.error());
-                      }
-                    },
-                    full ->
-                        done.accept(
-                            answer instanceof Answer.Final
-                                ? new Answer.NotDone<>(full)
-                                : answer.error())));
+        .run(answer ->
+            first.call(
+                () -> {
+                  if (answer instanceof Answer.Final) {
+                    addedOrAgain(name, done);
+                  } else if (answer instanceof Answer.Refused
+                      && !known(first, first.replica().state()).names().equals(names)) {
+                    add(name).run(done);
+                  } else {
+                    done.accept(answer.error());
+                  }
+                },
+                full ->
+                    done.accept(
+                        answer instanceof Answer.Final
+                            ? new Answer.NotDone<>(full)
+                            : answer.error())));
   }
 
   private void addedOrAgain(String name, Consumer<Answer<BrokerGroup>> done) {

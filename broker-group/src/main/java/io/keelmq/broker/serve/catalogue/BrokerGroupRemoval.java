@@ -155,16 +155,15 @@ record BrokerGroupRemoval(
         .groups()
         .peers()
         .callAll(groups, CatalogueGrpc.getListTopicUseMethod(), request, CALL_MILLIS)
-        .thenAccept(
-            answers -> {
-              var uses = new HashMap<String, List<TopicUse>>();
-              answers.forEach((group, answer) -> uses.put(group, answer.getTopicsList()));
-              first
-                  .port()
-                  .clients()
-                  .pulling()
-                  .whenKnown(() -> first.call(() -> then.accept(uses), this::notDone));
-            });
+        .thenAccept(answers -> {
+          var uses = new HashMap<String, List<TopicUse>>();
+          answers.forEach((group, answer) -> uses.put(group, answer.getTopicsList()));
+          first
+              .port()
+              .clients()
+              .pulling()
+              .whenKnown(() -> first.call(() -> then.accept(uses), this::notDone));
+        });
   }
 
   private void propose(LogCommand command, Runnable then) {

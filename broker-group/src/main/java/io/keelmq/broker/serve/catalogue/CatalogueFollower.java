@@ -109,10 +109,9 @@ public final class CatalogueFollower {
     return groups.hosted().contains(groups.first())
         && groups
             .context(groups.first())
-            .filter(
-                first ->
-                    first.replica().state().catalogueVersion()
-                        == context.replica().state().catalogueVersion())
+            .filter(first ->
+                first.replica().state().catalogueVersion()
+                    == context.replica().state().catalogueVersion())
             .isPresent();
   }
 
@@ -146,11 +145,10 @@ public final class CatalogueFollower {
         .thenCompose(ended -> hasFollowed(version) ? DONE : copying.run())
         .thenApply(ended -> lack(version))
         .exceptionally(failure -> Optional.of(StatusDetails.fromThrowable(failure).getMessage()))
-        .thenAccept(
-            why -> {
-              waiting.release();
-              done.accept(why.map(RpcError::noLeader));
-            });
+        .thenAccept(why -> {
+          waiting.release();
+          done.accept(why.map(RpcError::noLeader));
+        });
   }
 
   private boolean hasFollowed(long version) {

@@ -114,12 +114,11 @@ public final class CatalogueService extends CatalogueGrpc.CatalogueImplBase {
 
   private static List<CatalogueDeletion> deletions(List<StateRecords.Deletion> deletions) {
     return deletions.stream()
-        .map(
-            deletion ->
-                CatalogueDeletion.newBuilder()
-                    .setName(deletion.name())
-                    .setVersion(deletion.version())
-                    .build())
+        .map(deletion ->
+            CatalogueDeletion.newBuilder()
+                .setName(deletion.name())
+                .setVersion(deletion.version())
+                .build())
         .toList();
   }
 

@@ -38,16 +38,14 @@ public record ConsumerGroupConversion(ServerContext first) {
     AtLeader<ConsumerGroup> convert = done -> askAll(wanted, request.getOrigin(), done);
     AtLeader<ConsumerGroup> guarded =
         request.getForce() ? convert : new ConsumerRemovals(first).withoutMembers(name, convert);
-    return first.atReadPoint(
-        done -> {
-          if (first.replica().state().consumerGroup(name).isPresent()) {
-            guarded.run(done);
-          } else {
-            done.accept(
-                refused(
-                    Code.CONSUMER_GROUP_NOT_FOUND, "consumer group " + name + " does not exist"));
-          }
-        });
+    return first.atReadPoint(done -> {
+      if (first.replica().state().consumerGroup(name).isPresent()) {
+        guarded.run(done);
+      } else {
+        done.accept(
+            refused(Code.CONSUMER_GROUP_NOT_FOUND, "consumer group " + name + " does not exist"));
+      }
+    });
   }
 
   private void askAll(ConsumerGroup wanted, Origin origin, Consumer<Answer<ConsumerGroup>> done) {
@@ -128,17 +126,16 @@ public record ConsumerGroupConversion(ServerContext first) {
         .groups()
         .peers()
         .callAll(groups, CatalogueGrpc.getConvertMethod(), request, CALL_MILLIS)
-        .thenAccept(
-            answers -> {
-              if (answers.size() == groups.size()) {
-                then.run();
-              } else {
-                failed.accept(
-                    new Answer.Unclear<>(
-                        "broker groups %s have not confirmed it"
-                            .formatted(ConsumerRemovals.silent(groups, answers))));
-              }
-            });
+        .thenAccept(answers -> {
+          if (answers.size() == groups.size()) {
+            then.run();
+          } else {
+            failed.accept(
+                new Answer.Unclear<>(
+                    "broker groups %s have not confirmed it"
+                        .formatted(ConsumerRemovals.silent(groups, answers))));
+          }
+        });
   }
 
   /** The answer of one broker group to the question. Call it at a read point. */
@@ -146,13 +143,12 @@ public record ConsumerGroupConversion(ServerContext first) {
     var response = CheckConversionResponse.newBuilder();
     state
         .consumerGroup(wanted.getConsumerGroup())
-        .ifPresent(
-            group -> {
-              state
-                  .conversionObstacle(group, ReplyMapper.settings(wanted))
-                  .ifPresent(response::setObstacle);
-              state.consumedTopics(group).stream().map(Topic::name).forEach(response::addTopics);
-            });
+        .ifPresent(group -> {
+          state
+              .conversionObstacle(group, ReplyMapper.settings(wanted))
+              .ifPresent(response::setObstacle);
+          state.consumedTopics(group).stream().map(Topic::name).forEach(response::addTopics);
+        });
     return response.build();
   }
 

@@ -41,15 +41,14 @@ public record ConsumerGroupKinds(ServerContext context) {
         .groups()
         .peers()
         .callAll(others(), AdminGrpc.getDescribeConsumerGroupMethod(), request, CALL_MILLIS)
-        .thenAccept(
-            answers ->
-                done.accept(
-                    answers.values().stream()
-                        .filter(part -> part.getQueuesCount() > 0)
-                        .map(part -> ReplyMapper.settings(part.getConsumerGroup()).kind())
-                        .filter(kind -> kind != wanted)
-                        .findFirst()
-                        .map(kind -> conflict(name, kind))));
+        .thenAccept(answers ->
+            done.accept(
+                answers.values().stream()
+                    .filter(part -> part.getQueuesCount() > 0)
+                    .map(part -> ReplyMapper.settings(part.getConsumerGroup()).kind())
+                    .filter(kind -> kind != wanted)
+                    .findFirst()
+                    .map(kind -> conflict(name, kind))));
   }
 
   /** Runs a change, unless {@link #check} finds that the group is of kind lease. */
@@ -85,13 +84,12 @@ public record ConsumerGroupKinds(ServerContext context) {
 
             // The cheap test first, because each commit comes here. A group also changes its kind
             // for a retry topic that does not exist yet.
-            .filter(
-                group ->
-                    group.kind() != wanted
-                        || state
-                            .topic(topic)
-                            .filter(its -> !state.isSubscribed(group.id(), its.id()))
-                            .isPresent())
+            .filter(group ->
+                group.kind() != wanted
+                    || state
+                        .topic(topic)
+                        .filter(its -> !state.isSubscribed(group.id(), its.id()))
+                        .isPresent())
             .isPresent()
         && state.progress(name).isEmpty();
   }

@@ -57,7 +57,7 @@ final class ConsumerGroupRegistration {
         .callFirst(CatalogueGrpc.getRegisterConsumerGroupsMethod(), request, CALL_MILLIS)
         .thenComposeAsync(
             confirmed -> {
-              confirmedId = groups.get(groups.size() - 1).id();
+              confirmedId = groups.getLast().id();
               return round(followedVersion);
             },
             context.port().calls());

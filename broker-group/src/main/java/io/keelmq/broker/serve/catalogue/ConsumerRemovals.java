@@ -55,31 +55,29 @@ public record ConsumerRemovals(ServerContext first) {
               request,
               CALL_MILLIS,
               ConsumerRemovals::orNoneIfUnknown)
-          .thenAccept(
-              answers -> {
-                Optional<RpcError> refusal = checkMembers(consumerGroup, answers.values(), counts);
-                if (refusal.isPresent()) {
-                  done.accept(new Answer.Refused<>(refusal.get()));
-                } else if (answers.size() < groups.size()) {
-                  done.accept(
-                      new Answer.NotDone<>(
-                          RpcError.noLeader(
-                              "broker groups %s do not report the members of consumer group %s: try again, or force it"
-                                  .formatted(silent(groups, answers), consumerGroup))));
-                } else {
-                  first.onCallThread(change).run(done);
-                }
-              });
+          .thenAccept(answers -> {
+            Optional<RpcError> refusal = checkMembers(consumerGroup, answers.values(), counts);
+            if (refusal.isPresent()) {
+              done.accept(new Answer.Refused<>(refusal.get()));
+            } else if (answers.size() < groups.size()) {
+              done.accept(
+                  new Answer.NotDone<>(
+                      RpcError.noLeader(
+                          "broker groups %s do not report the members of consumer group %s: try again, or force it"
+                              .formatted(silent(groups, answers), consumerGroup))));
+            } else {
+              first.onCallThread(change).run(done);
+            }
+          });
     };
   }
 
   private static CompletableFuture<ListConsumersResponse> orNoneIfUnknown(
       CompletableFuture<ListConsumersResponse> answer) {
-    return answer.exceptionallyCompose(
-        failure ->
-            StatusDetails.fromThrowable(failure).getCode() == Code.CONSUMER_GROUP_NOT_FOUND
-                ? CompletableFuture.completedFuture(ListConsumersResponse.getDefaultInstance())
-                : answer);
+    return answer.exceptionallyCompose(failure ->
+        StatusDetails.fromThrowable(failure).getCode() == Code.CONSUMER_GROUP_NOT_FOUND
+            ? CompletableFuture.completedFuture(ListConsumersResponse.getDefaultInstance())
+            : answer);
   }
 
   private static Optional<RpcError> checkMembers(
@@ -119,9 +117,8 @@ public record ConsumerRemovals(ServerContext first) {
                 request.getConsumerGroup(),
                 member -> member.getTopic().equals(request.getTopic()),
                 drop);
-    return first.atReadPoint(
-        done ->
-            check(request).map(AtLeader::<UnsubscribeResponse>refusing).orElse(guarded).run(done));
+    return first.atReadPoint(done ->
+        check(request).map(AtLeader::<UnsubscribeResponse>refusing).orElse(guarded).run(done));
   }
 
   private Optional<RpcError> check(UnsubscribeRequest request) {
@@ -144,14 +141,13 @@ public record ConsumerRemovals(ServerContext first) {
         .groups()
         .peers()
         .callAll(groups, CatalogueGrpc.getDropSubscriptionMethod(), request, CALL_MILLIS)
-        .thenAccept(
-            answers ->
-                done.accept(
-                    answers.size() == groups.size()
-                        ? new Answer.Final<>(UnsubscribeResponse.getDefaultInstance())
-                        : new Answer.Unclear<>(
-                            "broker groups %s have not confirmed it"
-                                .formatted(silent(groups, answers)))));
+        .thenAccept(answers ->
+            done.accept(
+                answers.size() == groups.size()
+                    ? new Answer.Final<>(UnsubscribeResponse.getDefaultInstance())
+                    : new Answer.Unclear<>(
+                        "broker groups %s have not confirmed it"
+                            .formatted(silent(groups, answers)))));
   }
 
   /** The part of one broker group. */

@@ -113,15 +113,14 @@ public final class EarliestStart {
             request,
             patienceMillis,
             answer -> answer.thenApply(arrived -> report(arrived, askedMillis)))
-        .thenAccept(
-            reports -> {
-              if (reports.size() < next.size()) {
-                done.accept(OptionalLong.empty());
-              } else {
-                reports.forEach(this::add);
-                find(List.of(), done);
-              }
-            });
+        .thenAccept(reports -> {
+          if (reports.size() < next.size()) {
+            done.accept(OptionalLong.empty());
+          } else {
+            reports.forEach(this::add);
+            find(List.of(), done);
+          }
+        });
   }
 
   private Report report(ListSubscriptionsResponse answer, long askedMillis) {

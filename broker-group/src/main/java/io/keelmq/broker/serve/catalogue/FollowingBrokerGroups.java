@@ -65,12 +65,8 @@ record FollowingBrokerGroups(ServerContext first) {
         .groups()
         .peers()
         .callAll(others, CatalogueGrpc.getFollowMethod(), request, patienceMillis)
-        .thenAccept(
-            confirmed ->
-                pending.accept(
-                    others.stream()
-                        .filter(group -> !confirmed.containsKey(group))
-                        .sorted()
-                        .toList()));
+        .thenAccept(confirmed ->
+            pending.accept(
+                others.stream().filter(group -> !confirmed.containsKey(group)).sorted().toList()));
   }
 }

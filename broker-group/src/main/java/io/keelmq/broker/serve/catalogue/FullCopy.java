@@ -74,21 +74,18 @@ final class FullCopy {
         .filter(Topic::isInCatalogue)
         .map(Topic::name)
         .filter(name -> !topics.contains(name))
-        .forEach(
-            name ->
-                deletions.add(
-                    Commands.of(
-                        DeleteTopic.newBuilder().setTopic(name).setCatalogueVersion(later))));
+        .forEach(name ->
+            deletions.add(
+                Commands.of(DeleteTopic.newBuilder().setTopic(name).setCatalogueVersion(later))));
     state.consumerGroups().stream()
         .map(StateRecords.ConsumerGroup::name)
         .filter(name -> !consumerGroups.contains(name) && state.progress(name).isEmpty())
-        .forEach(
-            name ->
-                deletions.add(
-                    Commands.of(
-                        DeleteConsumerGroup.newBuilder()
-                            .setConsumerGroup(name)
-                            .setCatalogueVersion(later))));
+        .forEach(name ->
+            deletions.add(
+                Commands.of(
+                    DeleteConsumerGroup.newBuilder()
+                        .setConsumerGroup(name)
+                        .setCatalogueVersion(later))));
     return deletions;
   }
 }

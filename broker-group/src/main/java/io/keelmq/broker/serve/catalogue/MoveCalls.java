@@ -42,9 +42,8 @@ final class MoveCalls implements HeadMove.Cluster {
         topic,
         change,
         changed -> {
-          changed.ifPresent(
-              spread ->
-                  others.follow(spread.version(), spread.groups(), CALL_MILLIS, pending -> {}));
+          changed.ifPresent(spread ->
+              others.follow(spread.version(), spread.groups(), CALL_MILLIS, pending -> {}));
           done.accept(changed.isPresent());
         });
   }

@@ -95,11 +95,10 @@ final class NeededMessages {
     var consumers = new HashMap<String, Set<String>>();
     uses.values().stream()
         .flatMap(List::stream)
-        .forEach(
-            use ->
-                consumers
-                    .computeIfAbsent(use.getTopic(), any -> new TreeSet<>())
-                    .addAll(use.getConsumedMap().keySet()));
+        .forEach(use ->
+            consumers
+                .computeIfAbsent(use.getTopic(), any -> new TreeSet<>())
+                .addAll(use.getConsumedMap().keySet()));
     var reasons = new ArrayList<String>();
     for (TopicUse use : uses.get(group)) {
       String topic = use.getTopic();
@@ -128,14 +127,11 @@ final class NeededMessages {
       return List.of();
     }
     return members.withOwnOffsets(use.getTopic()).stream()
-        .filter(
-            reader ->
-                use.getEndOffsetsMap().entrySet().stream()
-                    .anyMatch(
-                        end ->
-                            reader.isBefore(
-                                chains.idOf(end.getKey()),
-                                chains.offsetOf(end.getKey(), end.getValue()))))
+        .filter(reader ->
+            use.getEndOffsetsMap().entrySet().stream()
+                .anyMatch(end ->
+                    reader.isBefore(
+                        chains.idOf(end.getKey()), chains.offsetOf(end.getKey(), end.getValue()))))
         .map(reader -> "consumer %s has not read topic %s".formatted(reader.name(), use.getTopic()))
         .toList();
   }

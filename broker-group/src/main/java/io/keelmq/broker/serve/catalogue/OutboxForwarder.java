@@ -120,11 +120,10 @@ public final class OutboxForwarder {
               .flatMap(topic -> context.groups().topic(topic.name()));
       OptionalInt head =
           layout
-              .map(
-                  found ->
-                      found.takes(due.queue())
-                          ? OptionalInt.of(due.queue())
-                          : found.openAfter(due.queue()))
+              .map(found ->
+                  found.takes(due.queue())
+                      ? OptionalInt.of(due.queue())
+                      : found.openAfter(due.queue()))
               .orElse(OptionalInt.empty());
       Optional<String> home =
           layout
@@ -141,20 +140,19 @@ public final class OutboxForwarder {
           .groups()
           .peers()
           .callLeader(home.get(), CatalogueGrpc.getStoreDueMethod(), request.build(), CALL_MILLIS)
-          .whenComplete(
-              (stored, failure) -> {
-                if (failure == null) {
-                  delete(
-                      HeldForwarded.newBuilder()
-                          .setTopicId(due.topicId())
-                          .addAllHeld(ids.stream().map(HeldId::toProto).toList())
-                          .build(),
-                      next);
-                } else {
-                  silent.add(home.get());
-                  next.run();
-                }
-              });
+          .whenComplete((stored, failure) -> {
+            if (failure == null) {
+              delete(
+                  HeldForwarded.newBuilder()
+                      .setTopicId(due.topicId())
+                      .addAllHeld(ids.stream().map(HeldId::toProto).toList())
+                      .build(),
+                  next);
+            } else {
+              silent.add(home.get());
+              next.run();
+            }
+          });
     }
 
     /** Adds the first runs to the request, and returns their ids. */

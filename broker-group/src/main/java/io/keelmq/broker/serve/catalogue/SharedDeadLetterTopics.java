@@ -64,16 +64,15 @@ public record SharedDeadLetterTopics(ServerContext context) {
       Consumer<RpcError> notDone = why -> done.accept(new Answer.NotDone<>(why));
       context
           .callFirst(CatalogueGrpc.getGetChangesMethod(), probe, PROBE_MILLIS)
-          .whenComplete(
-              (reply, failure) -> {
-                if (failure == null) {
-                  context.call(() -> change.run(done), notDone);
-                } else {
-                  notDone.accept(
-                      RpcError.noLeader(
-                          "the first broker group, which stores the settings of the topic, does not answer"));
-                }
-              });
+          .whenComplete((reply, failure) -> {
+            if (failure == null) {
+              context.call(() -> change.run(done), notDone);
+            } else {
+              notDone.accept(
+                  RpcError.noLeader(
+                      "the first broker group, which stores the settings of the topic, does not answer"));
+            }
+          });
     };
   }
 
@@ -115,16 +114,14 @@ public record SharedDeadLetterTopics(ServerContext context) {
    */
   private <R> void followedBy(
       AtLeader<R> change, Consumer<Answer<R>> done, Consumer<Answer<R>> next) {
-    change.run(
-        answer -> {
-          if (answer instanceof Answer.Final) {
-            context.call(
-                () -> next.accept(answer),
-                full -> done.accept(new Answer.Unclear<>(full.message())));
-          } else {
-            done.accept(answer);
-          }
-        });
+    change.run(answer -> {
+      if (answer instanceof Answer.Final) {
+        context.call(
+            () -> next.accept(answer), full -> done.accept(new Answer.Unclear<>(full.message())));
+      } else {
+        done.accept(answer);
+      }
+    });
   }
 
   private <R> void share(
@@ -212,18 +209,17 @@ public record SharedDeadLetterTopics(ServerContext context) {
         .forEach(own -> wanted.put(own.topic(), DeadLetterSettings.defaults(own.topic())));
     list.getTopicsList().forEach(one -> wanted.put(one.getTopic(), DeadLetterSettings.of(one)));
     var commands = new ArrayList<LogCommand>();
-    wanted.forEach(
-        (topic, settings) -> {
-          // A change of this group's part may never have reached the first group.
-          boolean partDiffers =
-              state
-                  .topic(topic)
-                  .filter(part -> part.retentionMillis() != settings.retentionMillis())
-                  .isPresent();
-          if (partDiffers || !state.deadLetterSettings(topic).equals(settings)) {
-            commands.add(Commands.of(settings.toProto()));
-          }
-        });
+    wanted.forEach((topic, settings) -> {
+      // A change of this group's part may never have reached the first group.
+      boolean partDiffers =
+          state
+              .topic(topic)
+              .filter(part -> part.retentionMillis() != settings.retentionMillis())
+              .isPresent();
+      if (partDiffers || !state.deadLetterSettings(topic).equals(settings)) {
+        commands.add(Commands.of(settings.toProto()));
+      }
+    });
     return commands;
   }
 }

@@ -33,14 +33,13 @@ public record SharedLimits(ServerContext context) {
     set.addLimitsBuilder().setName(request.getName()).setValue(request.getValue());
     return context
         .change(request.getOrigin(), Commands.of(set), SetLimitResponse::getDefaultInstance)
-        .then(
-            response ->
-                done ->
-                    new FollowingBrokerGroups(context)
-                        .follow(
-                            0,
-                            FollowingBrokerGroups.all(context),
-                            pending -> done.accept(new Answer.Final<>(response))));
+        .then(response ->
+            done ->
+                new FollowingBrokerGroups(context)
+                    .follow(
+                        0,
+                        FollowingBrokerGroups.all(context),
+                        pending -> done.accept(new Answer.Final<>(response))));
   }
 
   /**
@@ -73,15 +72,13 @@ public record SharedLimits(ServerContext context) {
   static List<LogCommand> copy(StateView state, Map<String, Long> list) {
     List<LimitValue> changed =
         Arrays.stream(Capacity.values())
-            .filter(
-                each ->
-                    list.containsKey(each.label()) && list.get(each.label()) != state.limit(each))
-            .map(
-                each ->
-                    LimitValue.newBuilder()
-                        .setName(each.label())
-                        .setValue(list.get(each.label()))
-                        .build())
+            .filter(each ->
+                list.containsKey(each.label()) && list.get(each.label()) != state.limit(each))
+            .map(each ->
+                LimitValue.newBuilder()
+                    .setName(each.label())
+                    .setValue(list.get(each.label()))
+                    .build())
             .toList();
     return changed.isEmpty()
         ? List.of()

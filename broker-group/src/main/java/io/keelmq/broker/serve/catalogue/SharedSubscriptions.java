@@ -122,7 +122,7 @@ final class SharedSubscriptions {
   CompletableFuture<Void> round() {
     List<Unannounced> next = context.replica().state().unannounced(last, PER_ROUND);
     // Subscriptions that wait for a broker group must not keep the others waiting.
-    last = next.size() < PER_ROUND ? Unannounced.BEFORE_ALL : next.get(next.size() - 1);
+    last = next.size() < PER_ROUND ? Unannounced.BEFORE_ALL : next.getLast();
     return LeaderTask.forEach(next, (one, done) -> share(one, CALL_MILLIS, done));
   }
 
@@ -225,15 +225,14 @@ final class SharedSubscriptions {
         .peers()
         .callAll(
             others, CatalogueGrpc.getAnnounceSubscriptionMethod(), request.build(), patienceMillis)
-        .thenAccept(
-            answers -> {
-              if (answers.size() == others.size()) {
-                // If this is lost, the next round announces the subscription again.
-                propose(announced, outcome -> done.run());
-              } else {
-                done.run();
-              }
-            });
+        .thenAccept(answers -> {
+          if (answers.size() == others.size()) {
+            // If this is lost, the next round announces the subscription again.
+            propose(announced, outcome -> done.run());
+          } else {
+            done.run();
+          }
+        });
   }
 
   /**

@@ -108,7 +108,7 @@ final class SubscriptionInheritance {
     StateView state = context.replica().state();
     List<Long> topicIds = state.inheritingTopics(lastTopicId, TOPICS_PER_ROUND);
     // Topics that wait for a broker group must not keep the others waiting.
-    lastTopicId = topicIds.size() < TOPICS_PER_ROUND ? 0 : topicIds.get(topicIds.size() - 1);
+    lastTopicId = topicIds.size() < TOPICS_PER_ROUND ? 0 : topicIds.getLast();
     return LeaderTask.forEach(
         topicIds.stream().flatMap(id -> state.topic(id).stream()).toList(), this::attempt);
   }
@@ -194,36 +194,35 @@ final class SubscriptionInheritance {
     }
     StateView state = context.replica().state();
     var commands = new ArrayList<LogCommand>();
-    earliest.forEach(
-        (name, reported) -> {
-          Optional<Long> id = state.consumerGroup(name).map(ConsumerGroup::id);
-          boolean isDeleted =
-              idsBefore.containsKey(name) && !id.equals(Optional.of(idsBefore.get(name)));
-          if (isDeleted || (id.isPresent() && isKnown(state, id.get(), topic, reported))) {
-            return;
-          }
-          ConsumerGroupSettings settings = ReplyMapper.settings(reported.getConsumerGroup());
-          if (id.isEmpty()) {
-            // A group that its first commit created may not be in the catalogue yet.
-            commands.add(Commands.of(settings.toProto(name)));
-          }
-          commands.add(
-              reported.getImported()
-                  ? Commands.of(
-                      ImportOffsets.newBuilder().setConsumerGroup(name).setTopic(topic.name()))
-                  : Commands.of(
-                      InheritSubscription.newBuilder()
-                          .setTopicId(topic.id())
-                          .setConsumerGroup(name)
-                          .setKindValue(settings.kind().code())
-                          .setStartQueues(reported.getStartQueues())
-                          .setStartMillis(
-                              context
-                                  .replica()
-                                  .state()
-                                  .timeline()
-                                  .logMillis(reported.getStartMillis()))));
-        });
+    earliest.forEach((name, reported) -> {
+      Optional<Long> id = state.consumerGroup(name).map(ConsumerGroup::id);
+      boolean isDeleted =
+          idsBefore.containsKey(name) && !id.equals(Optional.of(idsBefore.get(name)));
+      if (isDeleted || (id.isPresent() && isKnown(state, id.get(), topic, reported))) {
+        return;
+      }
+      ConsumerGroupSettings settings = ReplyMapper.settings(reported.getConsumerGroup());
+      if (id.isEmpty()) {
+        // A group that its first commit created may not be in the catalogue yet.
+        commands.add(Commands.of(settings.toProto(name)));
+      }
+      commands.add(
+          reported.getImported()
+              ? Commands.of(
+                  ImportOffsets.newBuilder().setConsumerGroup(name).setTopic(topic.name()))
+              : Commands.of(
+                  InheritSubscription.newBuilder()
+                      .setTopicId(topic.id())
+                      .setConsumerGroup(name)
+                      .setKindValue(settings.kind().code())
+                      .setStartQueues(reported.getStartQueues())
+                      .setStartMillis(
+                          context
+                              .replica()
+                              .state()
+                              .timeline()
+                              .logMillis(reported.getStartMillis()))));
+    });
     return commands;
   }
 

@@ -152,10 +152,9 @@ public final class TopicMoves {
               RemoveBrokerGroup.newBuilder()
                   .setBrokerGroup(unnamed.get())
                   .setCheckedVersion(version));
-      return step(
-          done ->
-              Proposals.propose(
-                  context.replica(), List.of(removal), failure -> done.accept(failure.isEmpty())));
+      return step(done ->
+          Proposals.propose(
+              context.replica(), List.of(removal), failure -> done.accept(failure.isEmpty())));
     }
     if (next.isPresent()) {
       last = next.get().name();
@@ -196,12 +195,10 @@ public final class TopicMoves {
 
   /** The topics that have a step left, or keep a broker group from leaving. */
   private static TopicSelection unsettled(BrokerGroups known) {
-    return new TopicSelection(
-        topic ->
-            topic.isInCatalogue()
-                && (isUnfinished(topic, known)
-                    || !Collections.disjoint(
-                        spread(topic).groups(), known.at(RemovalStage.LEAVING))));
+    return new TopicSelection(topic ->
+        topic.isInCatalogue()
+            && (isUnfinished(topic, known)
+                || !Collections.disjoint(spread(topic).groups(), known.at(RemovalStage.LEAVING))));
   }
 
   private static Spread spread(Topic topic) {
@@ -254,15 +251,14 @@ public final class TopicMoves {
     List<String> both = List.of(move.from(), move.to());
     peers
         .callAll(both, CatalogueGrpc.getFollowMethod(), request, MoveCalls.CALL_MILLIS)
-        .thenAccept(
-            answers -> {
-              if (answers.keySet().containsAll(both)) {
-                move(topic, spread, move, done);
-              } else {
-                report(topic, move, false);
-                done.accept(false);
-              }
-            });
+        .thenAccept(answers -> {
+          if (answers.keySet().containsAll(both)) {
+            move(topic, spread, move, done);
+          } else {
+            report(topic, move, false);
+            done.accept(false);
+          }
+        });
   }
 
   private void move(String topic, Spread spread, Move move, Consumer<Boolean> done) {

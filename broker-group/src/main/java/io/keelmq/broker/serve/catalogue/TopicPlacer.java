@@ -220,10 +220,9 @@ public final class TopicPlacer {
     return wanted.stream()
         .filter(group -> !known.contains(group))
         .findFirst()
-        .map(
-            group ->
-                RpcError.invalid(
-                    "there is no broker group %s: the cluster has %s".formatted(group, known)));
+        .map(group ->
+            RpcError.invalid(
+                "there is no broker group %s: the cluster has %s".formatted(group, known)));
   }
 
   private static long version(Topic topic) {
@@ -239,12 +238,11 @@ public final class TopicPlacer {
   void move(
       String topic, Function<Spread, Optional<Spread>> change, Consumer<Optional<Spread>> done) {
     decide(state -> move(state, topic, change), 1)
-        .run(
-            placed ->
-                done.accept(
-                    placed instanceof Answer.Final<Topic> moved
-                        ? moved.response().spread()
-                        : Optional.empty()));
+        .run(placed ->
+            done.accept(
+                placed instanceof Answer.Final<Topic> moved
+                    ? moved.response().spread()
+                    : Optional.empty()));
   }
 
   private static Step move(
@@ -327,17 +325,16 @@ public final class TopicPlacer {
    */
   public <R> AtLeader<R> everywhere(AtLeader<R> change) {
     return done ->
-        change.run(
-            answer -> {
-              StateView state = first.replica().state();
-              List<String> groups = state.brokerGroups().staying();
-              if (answer instanceof Answer.Final
-                  && groups.size() > 1
-                  && state.brokerGroups().self() == 0) {
-                others.follow(state.catalogueVersion(), groups, pending -> done.accept(answer));
-              } else {
-                done.accept(answer);
-              }
-            });
+        change.run(answer -> {
+          StateView state = first.replica().state();
+          List<String> groups = state.brokerGroups().staying();
+          if (answer instanceof Answer.Final
+              && groups.size() > 1
+              && state.brokerGroups().self() == 0) {
+            others.follow(state.catalogueVersion(), groups, pending -> done.accept(answer));
+          } else {
+            done.accept(answer);
+          }
+        });
   }
 }

@@ -59,15 +59,14 @@ final class Handover {
         group,
         successor.get(),
         other.group());
-    var unused =
+    var _ =
         control
             .transferLeadership(successor)
-            .whenComplete(
-                (leadership, failure) -> {
-                  if (failure != null) {
-                    LOG.warn("group {} keeps its leader: {}", group, failure.getMessage());
-                  }
-                });
+            .whenComplete((leadership, failure) -> {
+              if (failure != null) {
+                LOG.warn("group {} keeps its leader: {}", group, failure.getMessage());
+              }
+            });
   }
 
   /**

@@ -90,12 +90,11 @@ final class LeaderReach {
   /** Tells the replica which ports are unreachable, and the group's calls whether to leave. */
   void judge() {
     var unreachable = new ArrayList<Unreachable>();
-    voters.forEach(
-        (node, address) -> {
-          if (brokers.apply(address.toString()).isUnreachable()) {
-            unreachable.add(new Unreachable(node, Unreachable.Port.CLIENT, address.toString()));
-          }
-        });
+    voters.forEach((node, address) -> {
+      if (brokers.apply(address.toString()).isUnreachable()) {
+        unreachable.add(new Unreachable(node, Unreachable.Port.CLIENT, address.toString()));
+      }
+    });
     control.ifPresent(replica -> replica.cannotReach(unreachable));
     context.port().setDeadBrokerSince(context.group(), lastDeath());
     serving.values().removeIf(answer -> context.now() - answer.nanos() > VALID_NANOS);

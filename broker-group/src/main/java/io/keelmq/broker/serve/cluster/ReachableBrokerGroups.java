@@ -302,12 +302,11 @@ public final class ReachableBrokerGroups implements BrokerGroups {
         .flatMap(group -> group.control().status().plan().stream())
         .map(ReplicaControl.Plan::clusterId)
         .findFirst()
-        .or(
-            () ->
-                routes
-                    .table()
-                    .group(first)
-                    .map(BrokerGroupRoute::getClusterId)
-                    .filter(id -> !id.isEmpty()));
+        .or(() ->
+            routes
+                .table()
+                .group(first)
+                .map(BrokerGroupRoute::getClusterId)
+                .filter(id -> !id.isEmpty()));
   }
 }

@@ -124,15 +124,13 @@ final class RelayedCall<Q, R> extends ServerCall.Listener<Q> implements UnreadBy
     context.stats().forwards.increment();
     var own = new Metadata();
     own.merge(headers);
-    callContext.run(
-        () -> {
-          var next =
-              new Remote(
-                  address,
-                  context.forwarder().elsewhere(address).newCall(method, CallOptions.DEFAULT));
-          remote = Optional.of(next);
-          next.call.start(next, own);
-        });
+    callContext.run(() -> {
+      var next =
+          new Remote(
+              address, context.forwarder().elsewhere(address).newCall(method, CallOptions.DEFAULT));
+      remote = Optional.of(next);
+      next.call.start(next, own);
+    });
   }
 
   private void again(String why) {
@@ -191,20 +189,19 @@ final class RelayedCall<Q, R> extends ServerCall.Listener<Q> implements UnreadBy
 
   @Override
   public void onMessage(Q request) {
-    serial.execute(
-        () -> {
-          if (ended) {
-            return;
-          }
-          clientAsked = false;
-          // The gate counts a single request until the call ends.
-          if (streamsRequests) {
-            unsent += size(request);
-            context.port().batches().add(size(request));
-          }
-          remote.orElseThrow().call.sendMessage(request);
-          readClient();
-        });
+    serial.execute(() -> {
+      if (ended) {
+        return;
+      }
+      clientAsked = false;
+      // The gate counts a single request until the call ends.
+      if (streamsRequests) {
+        unsent += size(request);
+        context.port().batches().add(size(request));
+      }
+      remote.orElseThrow().call.sendMessage(request);
+      readClient();
+    });
   }
 
   private static int size(Object message) {
@@ -213,13 +210,12 @@ final class RelayedCall<Q, R> extends ServerCall.Listener<Q> implements UnreadBy
 
   @Override
   public void onHalfClose() {
-    serial.execute(
-        () -> {
-          clientIsDone = true;
-          if (!ended) {
-            remote.filter(open -> open.connected).ifPresent(open -> open.call.halfClose());
-          }
-        });
+    serial.execute(() -> {
+      clientIsDone = true;
+      if (!ended) {
+        remote.filter(open -> open.connected).ifPresent(open -> open.call.halfClose());
+      }
+    });
   }
 
   @Override
@@ -286,65 +282,61 @@ final class RelayedCall<Q, R> extends ServerCall.Listener<Q> implements UnreadBy
 
     @Override
     public void onReady() {
-      serial.execute(
-          () -> {
-            if (!connected && clientIsDone && !ended) {
-              // A client may end its requests before the first one.
-              call.halfClose();
-            }
-            connected = true;
-            readClient();
-            readReplica();
-          });
+      serial.execute(() -> {
+        if (!connected && clientIsDone && !ended) {
+          // A client may end its requests before the first one.
+          call.halfClose();
+        }
+        connected = true;
+        readClient();
+        readReplica();
+      });
     }
 
     @Override
     public void onHeaders(Metadata response) {
-      serial.execute(
-          () -> {
-            if (!ended) {
-              client.sendHeaders(response);
-            }
-          });
+      serial.execute(() -> {
+        if (!ended) {
+          client.sendHeaders(response);
+        }
+      });
     }
 
     @Override
     public void onMessage(R response) {
-      serial.execute(
-          () -> {
-            if (ended) {
-              return;
-            }
-            replicaAsked = false;
-            if (streamsResponses) {
-              untaken += size(response);
-              context.port().unread().sent(RelayedCall.this, size(response));
-            }
-            client.sendMessage(response);
-            readReplica();
-          });
+      serial.execute(() -> {
+        if (ended) {
+          return;
+        }
+        replicaAsked = false;
+        if (streamsResponses) {
+          untaken += size(response);
+          context.port().unread().sent(RelayedCall.this, size(response));
+        }
+        client.sendMessage(response);
+        readReplica();
+      });
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      serial.execute(
-          () -> {
-            if (ended) {
-              return;
-            }
-            if (!connected && status.getCode() == Status.Code.UNAVAILABLE) {
-              remote = Optional.empty();
-              replicaAsked = false;
-              again(
-                  "the replica at %s cannot be reached: %s"
-                      .formatted(address, status.getDescription()));
-              return;
-            }
-            // Before end, which would cancel the call to the replica.
-            remote = Optional.empty();
-            end("the replica ended the call");
-            client.close(status, trailers);
-          });
+      serial.execute(() -> {
+        if (ended) {
+          return;
+        }
+        if (!connected && status.getCode() == Status.Code.UNAVAILABLE) {
+          remote = Optional.empty();
+          replicaAsked = false;
+          again(
+              "the replica at %s cannot be reached: %s"
+                  .formatted(address, status.getDescription()));
+          return;
+        }
+        // Before end, which would cancel the call to the replica.
+        remote = Optional.empty();
+        end("the replica ended the call");
+        client.close(status, trailers);
+      });
     }
   }
 }

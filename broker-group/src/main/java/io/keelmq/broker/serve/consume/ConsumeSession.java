@@ -134,15 +134,14 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
 
   @Override
   public void onCompleted() {
-    serial.execute(
-        () -> {
-          callerIsDone = true;
-          if (!ended && open.isEmpty()) {
-            refuse(RpcError.invalid("the stream ended before it opened a consumer"));
-          } else {
-            close();
-          }
-        });
+    serial.execute(() -> {
+      callerIsDone = true;
+      if (!ended && open.isEmpty()) {
+        refuse(RpcError.invalid("the stream ended before it opened a consumer"));
+      } else {
+        close();
+      }
+    });
   }
 
   private void arrived(ConsumeRequest request, Optional<RpcError> refusal) {
@@ -201,11 +200,10 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
       waitsForQuota = true;
       context.callLater(
           () ->
-              serial.execute(
-                  () -> {
-                    waitsForQuota = false;
-                    grantCredit();
-                  }),
+              serial.execute(() -> {
+                waitsForQuota = false;
+                grantCredit();
+              }),
           QUOTA_PAUSE_MILLIS);
     }
   }
@@ -306,17 +304,16 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
 
   @Override
   public void event(ConsumeTarget from, ConsumeResponse event) {
-    serial.execute(
-        () -> {
-          if (ended || !isTarget(from)) {
-            from.missed(event);
-            return;
-          }
-          hand(event);
-          from.taken(event);
-          grantCredit();
-          callerIsReady();
-        });
+    serial.execute(() -> {
+      if (ended || !isTarget(from)) {
+        from.missed(event);
+        return;
+      }
+      hand(event);
+      from.taken(event);
+      grantCredit();
+      callerIsReady();
+    });
   }
 
   private void hand(ConsumeResponse event) {
@@ -358,38 +355,35 @@ public final class ConsumeSession implements StreamObserver<ConsumeRequest>, Con
 
   @Override
   public void refused(ConsumeTarget from, RpcError why) {
-    serial.execute(
-        () -> {
-          if (isTarget(from)) {
-            refuse(why);
-          }
-        });
+    serial.execute(() -> {
+      if (isTarget(from)) {
+        refuse(why);
+      }
+    });
   }
 
   @Override
   public void broken(ConsumeTarget from, RpcError why) {
-    serial.execute(
-        () -> {
-          if (!ended && isTarget(from)) {
-            loseTarget(why);
-          }
-        });
+    serial.execute(() -> {
+      if (!ended && isTarget(from)) {
+        loseTarget(why);
+      }
+    });
   }
 
   @Override
   public void completed(ConsumeTarget from) {
-    serial.execute(
-        () -> {
-          if (ended || !isTarget(from)) {
-            return;
-          }
-          if (!closing) {
-            loseTarget(RpcError.noLeader("the leader ended the stream"));
-            return;
-          }
-          end();
-          consumerSide.onCompleted();
-        });
+    serial.execute(() -> {
+      if (ended || !isTarget(from)) {
+        return;
+      }
+      if (!closing) {
+        loseTarget(RpcError.noLeader("the leader ended the stream"));
+        return;
+      }
+      end();
+      consumerSide.onCompleted();
+    });
   }
 
   private boolean isTarget(ConsumeTarget from) {

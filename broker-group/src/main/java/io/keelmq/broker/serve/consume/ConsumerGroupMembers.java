@@ -59,12 +59,11 @@ final class ConsumerGroupMembers {
   /** Returns the members sorted by client id. */
   List<Member> list(long nowNanos) {
     var members = new ArrayList<Member>();
-    clients.forEach(
-        (clientId, seen) -> {
-          if (!isOver(seen, nowNanos)) {
-            members.add(new Member(clientId, seen.filter()));
-          }
-        });
+    clients.forEach((clientId, seen) -> {
+      if (!isOver(seen, nowNanos)) {
+        members.add(new Member(clientId, seen.filter()));
+      }
+    });
     members.sort((one, other) -> one.clientId().compareTo(other.clientId()));
     return members;
   }

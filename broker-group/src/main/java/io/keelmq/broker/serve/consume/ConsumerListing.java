@@ -28,14 +28,13 @@ public record ConsumerListing(
     Consumer<Runnable> call =
         task -> context.call(task, why -> done.accept(new LeaderCall.Answer.NotDone<>(why)));
     Runnable list = () -> done.accept(answer());
-    call.accept(
-        () -> {
-          if (mayHavePullingMembers()) {
-            context.port().clients().pulling().whenKnown(() -> call.accept(list));
-          } else {
-            list.run();
-          }
-        });
+    call.accept(() -> {
+      if (mayHavePullingMembers()) {
+        context.port().clients().pulling().whenKnown(() -> call.accept(list));
+      } else {
+        list.run();
+      }
+    });
   }
 
   /** Clients that pull cannot consume in a lease group, so its list does not wait for them. */

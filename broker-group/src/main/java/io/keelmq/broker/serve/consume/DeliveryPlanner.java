@@ -460,11 +460,10 @@ final class DeliveryPlanner {
         .replica()
         .state()
         .consumerGroup(key.groupId())
-        .filter(
-            now ->
-                now.kind() != ConsumptionKind.LEASE
-                    || now.settings().fifo() != planning.fifo()
-                    || selectsNames(now.settings()) != names.isPresent())
+        .filter(now ->
+            now.kind() != ConsumptionKind.LEASE
+                || now.settings().fifo() != planning.fifo()
+                || selectsNames(now.settings()) != names.isPresent())
         .isPresent();
   }
 

@@ -253,12 +253,11 @@ public final class DeliveryPlanners {
         find(revoked.at().groupId(), revoked.at().topicId())
             .ifPresent(planner -> planner.revoked(lease));
       } else if (effect instanceof Effect.GroupResumed resumed) {
-        planners.forEach(
-            (key, planner) -> {
-              if (key.groupId() == resumed.groupId()) {
-                planner.start();
-              }
-            });
+        planners.forEach((key, planner) -> {
+          if (key.groupId() == resumed.groupId()) {
+            planner.start();
+          }
+        });
       } else if (effect instanceof Effect.LevelRaised) {
         planners.values().forEach(DeliveryPlanner::levelRaised);
       } else if (effect instanceof Effect.TopicChanged changed) {
@@ -301,10 +300,9 @@ public final class DeliveryPlanners {
     for (StateRecords.ConsumerGroup group : groups) {
       // The leases of the other groups are renewed anyway.
       complete &=
-          isRead(
-              () ->
-                  topicsWithLeases(state, group)
-                      .forEach(topic -> planner(group, topic, leadership).start()));
+          isRead(() ->
+              topicsWithLeases(state, group)
+                  .forEach(topic -> planner(group, topic, leadership).start()));
     }
     clients.lead(leadership.term());
     // The leadership may have ended before the last planner was started.
@@ -328,12 +326,11 @@ public final class DeliveryPlanners {
     return group.kind() != ConsumptionKind.LEASE
         ? Stream.empty()
         : state.progress(group.name()).stream()
-            .filter(
-                at ->
-                    state
-                        .cursor(group.id(), at.topicId(), at.queue())
-                        .filter(cursor -> cursor.leased() > 0)
-                        .isPresent())
+            .filter(at ->
+                state
+                    .cursor(group.id(), at.topicId(), at.queue())
+                    .filter(cursor -> cursor.leased() > 0)
+                    .isPresent())
             .map(StateRecords.Progress::topicId)
             .distinct()
             .flatMap(topicId -> state.topic(topicId).stream());

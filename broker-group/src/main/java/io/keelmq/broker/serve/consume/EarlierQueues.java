@@ -72,11 +72,10 @@ final class EarlierQueues {
     following.clear();
     if (planning.fifo()) {
       now.spread()
-          .ifPresent(
-              spread ->
-                  now.ownQueues().stream()
-                      .filter(queue -> spread.moves().before(queue) >= 0)
-                      .forEach(following::set));
+          .ifPresent(spread ->
+              now.ownQueues().stream()
+                  .filter(queue -> spread.moves().before(queue) >= 0)
+                  .forEach(following::set));
     }
   }
 
@@ -186,7 +185,7 @@ final class EarlierQueues {
     }
 
     private void consumed(int position) {
-      wait.before.remove(position);
+      wait.before.remove(/* index */ position);
       ask(position - 1);
     }
 

@@ -315,14 +315,13 @@ final class GrantDraft {
     var taken = new ArrayList<Waits>(waiting.size() + waitingGroups.size());
     for (Map<?, Waiting> some : List.of(waiting, waitingGroups)) {
       some.values()
-          .forEach(
-              one ->
-                  taken.add(
-                      Waits.newBuilder()
-                          .setMessageGroupHash(one.hash())
-                          .setOffsets(one.offsets().build().toProto())
-                          .addAllFilters(one.filters())
-                          .build()));
+          .forEach(one ->
+              taken.add(
+                  Waits.newBuilder()
+                      .setMessageGroupHash(one.hash())
+                      .setOffsets(one.offsets().build().toProto())
+                      .addAllFilters(one.filters())
+                      .build()));
     }
     hashes.addAll(waitingGroups.keySet());
     parts += taken.size();

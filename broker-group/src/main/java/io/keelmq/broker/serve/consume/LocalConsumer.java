@@ -93,14 +93,11 @@ final class LocalConsumer implements ConsumeTarget, PlannedConsumer {
   }
 
   private void subscribed(LeaderCall.Answer<Boolean> answer) {
-    if (answer instanceof LeaderCall.Answer.Final) {
-      planners.execute(this::attach, this::broken);
-    } else if (answer instanceof LeaderCall.Answer.Refused<Boolean> refused) {
-      refused(refused.why());
-    } else if (answer instanceof LeaderCall.Answer.NotDone<Boolean> notDone) {
-      broken(notDone.why());
-    } else {
-      broken(RpcError.noLeader(((LeaderCall.Answer.Unclear<Boolean>) answer).why()));
+    switch (answer) {
+      case LeaderCall.Answer.Final<Boolean> _ -> planners.execute(this::attach, this::broken);
+      case LeaderCall.Answer.Refused<Boolean> refused -> refused(refused.why());
+      case LeaderCall.Answer.NotDone<Boolean> notDone -> broken(notDone.why());
+      case LeaderCall.Answer.Unclear<Boolean> unclear -> broken(RpcError.noLeader(unclear.why()));
     }
   }
 

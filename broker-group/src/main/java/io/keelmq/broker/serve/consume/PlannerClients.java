@@ -237,15 +237,13 @@ final class PlannerClients {
       return;
     }
     mayHaveVoidLeases = false;
-    streams.forEach(
-        (clientId, stream) -> {
-          List<LeaseKey> lost =
-              leases.of(ofStream(clientId)).stream().filter(this::isVoid).toList();
-          lost.forEach(leases::remove);
-          if (!lost.isEmpty()) {
-            reportLost(stream, lost);
-          }
-        });
+    streams.forEach((clientId, stream) -> {
+      List<LeaseKey> lost = leases.of(ofStream(clientId)).stream().filter(this::isVoid).toList();
+      lost.forEach(leases::remove);
+      if (!lost.isEmpty()) {
+        reportLost(stream, lost);
+      }
+    });
   }
 
   /** Forgets a lease that an operator has ended, and notifies its stream. */

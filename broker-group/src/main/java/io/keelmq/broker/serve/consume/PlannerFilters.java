@@ -271,14 +271,13 @@ final class PlannerFilters {
         missedNanos.remove(use.number);
       }
     }
-    uses.removeIf(
-        use -> {
-          boolean over = use.open == 0 && now - use.endedNanos >= MISSED_NANOS;
-          if (over) {
-            use.filter().text().ifPresent(byText::remove);
-          }
-          return over;
-        });
+    uses.removeIf(use -> {
+      boolean over = use.open == 0 && now - use.endedNanos >= MISSED_NANOS;
+      if (over) {
+        use.filter().text().ifPresent(byText::remove);
+      }
+      return over;
+    });
     if (settledNanos.isPresent() && settledNanos.get() - now <= 0) {
       settledNanos = Optional.empty();
       uses.forEach(this::number);
@@ -316,15 +315,14 @@ final class PlannerFilters {
     long keepNanos = TimeUnit.MILLISECONDS.toNanos(keepMillis());
     var left = new ArrayList<Integer>();
     var expired = new ArrayList<Integer>();
-    missedNanos.forEach(
-        (number, since) -> {
-          Long leftAt = leftNanos.get(number);
-          if (leftAt == null && now - since >= MISSED_NANOS) {
-            left.add(number);
-          } else if (leftAt != null && now - leftAt >= keepNanos) {
-            expired.add(number);
-          }
-        });
+    missedNanos.forEach((number, since) -> {
+      Long leftAt = leftNanos.get(number);
+      if (leftAt == null && now - since >= MISSED_NANOS) {
+        left.add(number);
+      } else if (leftAt != null && now - leftAt >= keepNanos) {
+        expired.add(number);
+      }
+    });
     if (joining.isEmpty() && left.isEmpty() && expired.isEmpty()) {
       return;
     }
@@ -403,11 +401,10 @@ final class PlannerFilters {
       return;
     }
     LOG.warn("group={} topic={} a filter was rejected: {}", consumerGroup, topic, why.message());
-    joining.ifPresent(
-        use -> {
-          use.filter().text().ifPresent(byText::remove);
-          uses.remove(use);
-          refuse.accept(use, why);
-        });
+    joining.ifPresent(use -> {
+      use.filter().text().ifPresent(byText::remove);
+      uses.remove(use);
+      refuse.accept(use, why);
+    });
   }
 }

@@ -175,7 +175,7 @@ final class PlannerNames implements PlanSource {
       client.active.addAll(lite.namesOf(key.groupId(), stream.clientId()));
     }
     // The name for which the client has waited is still its first one.
-    var unused = suspects.takeTurn(stream);
+    var _ = suspects.takeTurn(stream);
     var draft =
         new GrantDraft(
             (int) Math.min(mostMessages, stream.maxBatchMessages()),
@@ -196,10 +196,9 @@ final class PlannerNames implements PlanSource {
       }
       names.remove();
       lite.next(key.groupId(), name, draft.messagesLeft())
-          .filter(
-              next ->
-                  !planned.containsKey(next.getMessageGroupHash())
-                      && lite.isSubscribed(key.groupId(), stream.clientId(), name))
+          .filter(next ->
+              !planned.containsKey(next.getMessageGroupHash())
+                  && lite.isSubscribed(key.groupId(), stream.clientId(), name))
           .ifPresent(next -> add(draft, name, next, times));
     }
     suspects.drafted(stream, Topic.LITE_QUEUE, draft);
@@ -238,9 +237,8 @@ final class PlannerNames implements PlanSource {
     Runnable release =
         () ->
             plan.grants()
-                .forEach(
-                    grant ->
-                        activate(planned.remove(grant.getCandidates(0).getMessageGroupHash())));
+                .forEach(grant ->
+                    activate(planned.remove(grant.getCandidates(0).getMessageGroupHash())));
     if (leased == 0) {
       mail.later(EMPTY_PAUSE_MILLIS, release);
     } else {

@@ -138,16 +138,15 @@ final class PlannerQueues implements PlanSource {
   void activate(BitSet grown, Map<Integer, Long> readied) {
     notifiedQueues = Math.max(notifiedQueues, grown.length());
     filters.uses().forEach(use -> use.active.or(grown));
-    readied.forEach(
-        (queue, fromOffset) -> {
-          notifiedQueues = Math.max(notifiedQueues, queue + 1);
-          // The subscription may have ended, and the next one has a start of its own.
-          started.clear(queue);
-          activate(queue);
-          if (queue < queues.size()) {
-            queues.get(queue).searchReady(fromOffset);
-          }
-        });
+    readied.forEach((queue, fromOffset) -> {
+      notifiedQueues = Math.max(notifiedQueues, queue + 1);
+      // The subscription may have ended, and the next one has a start of its own.
+      started.clear(queue);
+      activate(queue);
+      if (queue < queues.size()) {
+        queues.get(queue).searchReady(fromOffset);
+      }
+    });
   }
 
   /** Whether a queue was reported that the topic did not have at the last lookup. */
@@ -195,13 +194,12 @@ final class PlannerQueues implements PlanSource {
     offerLater(queue, queue.passedOver());
     queue
         .better()
-        .ifPresent(
-            use -> {
-              // Otherwise the rotations of consumers and queues could miss each other forever.
-              use.active.set(queue.queue());
-              use.nextQueue = queue.queue();
-              filters.goBehind(stream.use());
-            });
+        .ifPresent(use -> {
+          // Otherwise the rotations of consumers and queues could miss each other forever.
+          use.active.set(queue.queue());
+          use.nextQueue = queue.queue();
+          filters.goBehind(stream.use());
+        });
     queue.takeTrimmed().ifPresent(range -> reportTrimmed(stream, range));
     if (!queue.hasMore()) {
       active.clear(queue.queue());

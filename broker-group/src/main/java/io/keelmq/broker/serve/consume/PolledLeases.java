@@ -195,11 +195,10 @@ public final class PolledLeases {
     leases
         .find(lease)
         .filter(owned -> !owned.reached)
-        .ifPresent(
-            owned -> {
-              owned.reached = true;
-              context.stats().reachedLeases.increment();
-            });
+        .ifPresent(owned -> {
+          owned.reached = true;
+          context.stats().reachedLeases.increment();
+        });
   }
 
   /**
@@ -217,11 +216,10 @@ public final class PolledLeases {
     }
     leases
         .find(lease)
-        .ifPresent(
-            owned -> {
-              owned.reached = true;
-              leases.settled(owned, offsets);
-            });
+        .ifPresent(owned -> {
+          owned.reached = true;
+          leases.settled(owned, offsets);
+        });
   }
 
   /** Returns the leases that were renewed for a client that is gone. */

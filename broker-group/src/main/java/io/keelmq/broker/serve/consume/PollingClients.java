@@ -204,10 +204,7 @@ public final class PollingClients {
     long now = context.now();
     sessions
         .values()
-        .removeIf(
-            session ->
-                session.polls == 0
-                    && session.streams == 0
-                    && now - session.seenNanos > SILENT_NANOS);
+        .removeIf(session ->
+            session.polls == 0 && session.streams == 0 && now - session.seenNanos > SILENT_NANOS);
   }
 }

@@ -131,13 +131,12 @@ public record OffsetCalls(BrokerGroups groups) {
     var found = new CompletableFuture<OptionalLong>();
     new EarliestStart(groups, consumerGroup, topic, readers, clockMillis, START_CALL_MILLIS)
         .find(groups.topic(topic).map(layout -> layout.groups()).orElse(Set.of()), found::complete);
-    return found.thenCompose(
-        millis ->
-            millis.isPresent()
-                ? CompletableFuture.completedFuture(millis.getAsLong())
-                : failed(
-                    Code.NO_LEADER,
-                    "a broker group that may know an earlier start of this consumer group does not answer: try again"));
+    return found.thenCompose(millis ->
+        millis.isPresent()
+            ? CompletableFuture.completedFuture(millis.getAsLong())
+            : failed(
+                Code.NO_LEADER,
+                "a broker group that may know an earlier start of this consumer group does not answer: try again"));
   }
 
   /** See {@link SetOffsets}. Queues without a broker group are skipped. */
@@ -329,12 +328,11 @@ public record OffsetCalls(BrokerGroups groups) {
           .ifPresent(group -> byGroup.computeIfAbsent(group, any -> new ArrayList<>()).add(item));
     }
     var calls = new ArrayList<CompletableFuture<R>>();
-    byGroup.forEach(
-        (group, all) -> {
-          for (List<T> some : Lists.partition(all, Limits.MAX_LOCKED_QUEUES)) {
-            calls.add(call.apply(group, some));
-          }
-        });
+    byGroup.forEach((group, all) -> {
+      for (List<T> some : Lists.partition(all, Limits.MAX_LOCKED_QUEUES)) {
+        calls.add(call.apply(group, some));
+      }
+    });
     return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> calls.stream().map(CompletableFuture::join).toList());
   }

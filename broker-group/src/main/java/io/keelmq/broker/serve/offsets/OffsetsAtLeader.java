@@ -46,23 +46,22 @@ record OffsetsAtLeader(ServerContext context) {
   private static final OffsetsChanged CHANGED = OffsetsChanged.getDefaultInstance();
 
   AtLeader<GetPositionResponse> position(GetPositionRequest request) {
-    return context.atReadPoint(
-        done -> {
-          if (request.getStarts() && isImported(state().caching(), request)) {
-            // The import may move the offset until the group has begun, so it is read afterwards.
-            start(request, new Answer.Final<>(GetPositionResponse.getDefaultInstance()))
-                .then(begun -> position(request))
-                .run(done);
-            return;
-          }
-          boolean isStart = isStart(state(), request);
-          Answer<GetPositionResponse> found = position(state(), request, isStart);
-          if (found instanceof Answer.Final && isStart) {
-            start(request, found).run(done);
-          } else {
-            done.accept(found);
-          }
-        });
+    return context.atReadPoint(done -> {
+      if (request.getStarts() && isImported(state().caching(), request)) {
+        // The import may move the offset until the group has begun, so it is read afterwards.
+        start(request, new Answer.Final<>(GetPositionResponse.getDefaultInstance()))
+            .then(begun -> position(request))
+            .run(done);
+        return;
+      }
+      boolean isStart = isStart(state(), request);
+      Answer<GetPositionResponse> found = position(state(), request, isStart);
+      if (found instanceof Answer.Final && isStart) {
+        start(request, found).run(done);
+      } else {
+        done.accept(found);
+      }
+    });
   }
 
   /** Any replica has the leader's answer after a read point, if the request starts nothing. */
@@ -206,18 +205,16 @@ record OffsetsAtLeader(ServerContext context) {
 
   AtLeader<OffsetsChanged> unlock(LockChange request) {
     LockOwner owner = LockOwner.of(request);
-    return context.atReadPoint(
-        done -> {
-          if (request.getQueuesList().stream()
-              .flatMap(
-                  queue ->
-                      state().lock(request.getConsumerGroup(), request.getTopic(), queue).stream())
-              .anyMatch(lock -> lock.owner().equals(owner))) {
-            change(LogCommand.newBuilder().setUnlockQueues(request).build()).run(done);
-          } else {
-            done.accept(new Answer.Final<>(CHANGED));
-          }
-        });
+    return context.atReadPoint(done -> {
+      if (request.getQueuesList().stream()
+          .flatMap(
+              queue -> state().lock(request.getConsumerGroup(), request.getTopic(), queue).stream())
+          .anyMatch(lock -> lock.owner().equals(owner))) {
+        change(LogCommand.newBuilder().setUnlockQueues(request).build()).run(done);
+      } else {
+        done.accept(new Answer.Final<>(CHANGED));
+      }
+    });
   }
 
   AtLeader<OffsetsChanged> sendBack(SendBack request) {
@@ -250,15 +247,14 @@ record OffsetsAtLeader(ServerContext context) {
           done.accept(
               new Answer.Final<>(FilterLists.encode(state().memberFilters(topicId, groupId))));
         };
-    return context.atReadPoint(
-        done -> {
-          if (!state().features().allows(Feature.HAND_OVERS)
-              || !state().isChangedBy(request, context.replica().logTimeMillis())) {
-            stored.run(done);
-            return;
-          }
-          change(Commands.of(request)).then(changed -> context.atReadPoint(stored)).run(done);
-        });
+    return context.atReadPoint(done -> {
+      if (!state().features().allows(Feature.HAND_OVERS)
+          || !state().isChangedBy(request, context.replica().logTimeMillis())) {
+        stored.run(done);
+        return;
+      }
+      change(Commands.of(request)).then(changed -> context.atReadPoint(stored)).run(done);
+    });
   }
 
   AtLeader<OffsetsChanged> handOver(HandOver request) {
@@ -284,11 +280,10 @@ record OffsetsAtLeader(ServerContext context) {
       if (context
           .groups()
           .topic(name)
-          .filter(
-              layout ->
-                  layout.version() > 0
-                      || layout.type() != TopicType.MIXED
-                      || layout.heads() > layout.groups().size())
+          .filter(layout ->
+              layout.version() > 0
+                  || layout.type() != TopicType.MIXED
+                  || layout.heads() > layout.groups().size())
           .isPresent()) {
         done.accept(
             new Answer.Refused<>(new RpcError(Code.TOPIC_EXISTS, Names.retryTopicIsTaken(name))));
@@ -304,21 +299,20 @@ record OffsetsAtLeader(ServerContext context) {
    */
   private <R> AtLeader<R> asOffsetGroup(String group, String topic, AtLeader<R> change) {
     AtLeader<R> checked = ifKindIsFree(group, topic, afterCatalogue(group, change));
-    return context.onCallThread(
-        done -> {
-          Optional<RpcError> refusal = RequestChecks.consumerGroup(group);
-          if (refusal.isPresent()) {
-            done.accept(new Answer.Refused<>(refusal.get()));
-          } else if (state().caching().consumerGroup(group).isPresent() || context.isFirst()) {
-            checked.run(done);
-          } else {
-            SharedConsumerGroups.create(
-                context,
-                group,
-                ConsumerGroupSettings.of(ConsumptionKind.OFFSET),
-                () -> context.onCallThread(checked).run(done));
-          }
-        });
+    return context.onCallThread(done -> {
+      Optional<RpcError> refusal = RequestChecks.consumerGroup(group);
+      if (refusal.isPresent()) {
+        done.accept(new Answer.Refused<>(refusal.get()));
+      } else if (state().caching().consumerGroup(group).isPresent() || context.isFirst()) {
+        checked.run(done);
+      } else {
+        SharedConsumerGroups.create(
+            context,
+            group,
+            ConsumerGroupSettings.of(ConsumptionKind.OFFSET),
+            () -> context.onCallThread(checked).run(done));
+      }
+    });
   }
 
   private <R> AtLeader<R> ifKindIsFree(String group, String topic, AtLeader<R> change) {
@@ -345,7 +339,7 @@ record OffsetsAtLeader(ServerContext context) {
           || state().refusesOffsets(group).isPresent()) {
         change.run(done);
       } else {
-        var unused =
+        var _ =
             new OffsetCalls(context.groups())
                 .takeKind(group)
                 .whenComplete((any, failure) -> context.onCallThread(change).run(done));

@@ -85,14 +85,13 @@ final class LeaderPoll<F> implements Poll.Listener {
   }
 
   private void subscribed(LeaderCall.Answer<Boolean> answer) {
-    if (answer instanceof LeaderCall.Answer.Final) {
-      served.planners().execute(this::join, why -> events.broken(this, why));
-    } else if (answer instanceof LeaderCall.Answer.Refused<Boolean> refused) {
-      events.refused(this, refused.why());
-    } else if (answer instanceof LeaderCall.Answer.NotDone<Boolean> notDone) {
-      events.broken(this, notDone.why());
-    } else {
-      events.broken(this, RpcError.noLeader(((LeaderCall.Answer.Unclear<Boolean>) answer).why()));
+    switch (answer) {
+      case LeaderCall.Answer.Final<Boolean> _ ->
+          served.planners().execute(this::join, why -> events.broken(this, why));
+      case LeaderCall.Answer.Refused<Boolean> refused -> events.refused(this, refused.why());
+      case LeaderCall.Answer.NotDone<Boolean> notDone -> events.broken(this, notDone.why());
+      case LeaderCall.Answer.Unclear<Boolean> unclear ->
+          events.broken(this, RpcError.noLeader(unclear.why()));
     }
   }
 

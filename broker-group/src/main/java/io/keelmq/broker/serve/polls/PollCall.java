@@ -87,25 +87,23 @@ final class PollCall<F> implements LeaderPoll.Events<F>, RemotePoll.Events<F> {
     client.watch(() -> serial.execute(this::cancelled), () -> serial.execute(this::reached));
     wanted.group().planners().clients().pollBegan(wanted.options().clientId());
     route.watch();
-    serial.execute(
-        () -> {
-          attempt();
-          if (!over) {
-            timeLimit = later(this::timeIsOver, waitMillis);
-          }
-        });
+    serial.execute(() -> {
+      attempt();
+      if (!over) {
+        timeLimit = later(this::timeIsOver, waitMillis);
+      }
+    });
   }
 
   /** The server stops. */
   void stop() {
-    serial.execute(
-        () -> {
-          if (route.isForwarded()) {
-            refuse(RpcError.shuttingDown());
-          } else {
-            endNow();
-          }
-        });
+    serial.execute(() -> {
+      if (route.isForwarded()) {
+        refuse(RpcError.shuttingDown());
+      } else {
+        endNow();
+      }
+    });
   }
 
   /**
@@ -220,61 +218,56 @@ final class PollCall<F> implements LeaderPoll.Events<F>, RemotePoll.Events<F> {
 
   @Override
   public void found(LeaderPoll<F> from, List<F> frames) {
-    onEventLoop(
-        () -> {
-          if (answered || over || !isLocal(from)) {
-            from.lost();
-          } else if (frames.isEmpty()) {
-            nothing();
-          } else {
-            // The broker that has forwarded a poll looks after its messages.
-            handles = route.isForwarded() ? List.of() : wanted.handles(frames);
-            answer(frames);
-          }
-        });
+    onEventLoop(() -> {
+      if (answered || over || !isLocal(from)) {
+        from.lost();
+      } else if (frames.isEmpty()) {
+        nothing();
+      } else {
+        // The broker that has forwarded a poll looks after its messages.
+        handles = route.isForwarded() ? List.of() : wanted.handles(frames);
+        answer(frames);
+      }
+    });
   }
 
   @Override
   public void unresolved(LeaderPoll<F> from, F why) {
-    serial.execute(
-        () -> {
-          if (isLocal(from)) {
-            answer(List.of(why));
-          }
-        });
+    serial.execute(() -> {
+      if (isLocal(from)) {
+        answer(List.of(why));
+      }
+    });
   }
 
   @Override
   public void refused(LeaderPoll<F> from, RpcError why) {
-    serial.execute(
-        () -> {
-          if (isLocal(from)) {
-            refuse(why);
-          }
-        });
+    serial.execute(() -> {
+      if (isLocal(from)) {
+        refuse(why);
+      }
+    });
   }
 
   @Override
   public void stuck(LeaderPoll<F> from, RpcError why) {
-    serial.execute(
-        () -> {
-          if (!over && isLocal(from)) {
-            String reason = context().refuse(why).getMessage();
-            cancelled();
-            // The client does not read, so a response would be stuck behind earlier data.
-            cut.ifPresent(call -> call.now(reason));
-          }
-        });
+    serial.execute(() -> {
+      if (!over && isLocal(from)) {
+        String reason = context().refuse(why).getMessage();
+        cancelled();
+        // The client does not read, so a response would be stuck behind earlier data.
+        cut.ifPresent(call -> call.now(reason));
+      }
+    });
   }
 
   @Override
   public void broken(LeaderPoll<F> from, RpcError why) {
-    serial.execute(
-        () -> {
-          if (isLocal(from)) {
-            again();
-          }
-        });
+    serial.execute(() -> {
+      if (isLocal(from)) {
+        again();
+      }
+    });
   }
 
   private boolean isLocal(LeaderPoll<F> from) {
@@ -283,32 +276,30 @@ final class PollCall<F> implements LeaderPoll.Events<F>, RemotePoll.Events<F> {
 
   @Override
   public void answered(RemotePoll<F> from, List<F> frames) {
-    onEventLoop(
-        () -> {
-          List<String> given = wanted.handles(frames);
-          if (answered || over || !isRemote(from)) {
-            release(given);
-          } else {
-            handles = given;
-            answer(frames);
-          }
-        });
+    onEventLoop(() -> {
+      List<String> given = wanted.handles(frames);
+      if (answered || over || !isRemote(from)) {
+        release(given);
+      } else {
+        handles = given;
+        answer(frames);
+      }
+    });
   }
 
   @Override
   public void failed(RemotePoll<F> from, Throwable failure) {
-    serial.execute(
-        () -> {
-          if (answered || over || !isRemote(from)) {
-            return;
-          }
-          ErrorDetail detail = StatusDetails.fromThrowable(failure);
-          switch (detail.getCode()) {
-            case NO_LEADER, SHUTTING_DOWN, NOT_INITIALIZED, OUTCOME_UNKNOWN, CODE_UNSPECIFIED ->
-                again();
-            default -> refuse(new RpcError(detail.getCode(), detail.getMessage()));
-          }
-        });
+    serial.execute(() -> {
+      if (answered || over || !isRemote(from)) {
+        return;
+      }
+      ErrorDetail detail = StatusDetails.fromThrowable(failure);
+      switch (detail.getCode()) {
+        case NO_LEADER, SHUTTING_DOWN, NOT_INITIALIZED, OUTCOME_UNKNOWN, CODE_UNSPECIFIED ->
+            again();
+        default -> refuse(new RpcError(detail.getCode(), detail.getMessage()));
+      }
+    });
   }
 
   private boolean isRemote(RemotePoll<F> from) {

@@ -64,12 +64,11 @@ public final class PolledGroups<G extends PolledGroup> {
   /** All groups that clients have used through this broker. */
   public List<G> all() {
     var all = new ArrayList<>(here.values());
-    elsewhere.forEach(
-        (name, group) -> {
-          if (!here.containsKey(name)) {
-            all.add(group);
-          }
-        });
+    elsewhere.forEach((name, group) -> {
+      if (!here.containsKey(name)) {
+        all.add(group);
+      }
+    });
     return all;
   }
 }

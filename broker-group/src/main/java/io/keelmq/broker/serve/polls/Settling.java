@@ -185,15 +185,12 @@ public record Settling<R>(
 
   private void propose(Map<Queue, List<Part>> parts, Gathering gathering) {
     gathering.endIfDone();
-    parts.forEach(
-        (queue, of) -> {
-          for (int from = 0; from < of.size(); from += Limits.MAX_SETTLEMENTS) {
-            propose(
-                queue,
-                of.subList(from, Math.min(of.size(), from + Limits.MAX_SETTLEMENTS)),
-                gathering);
-          }
-        });
+    parts.forEach((queue, of) -> {
+      for (int from = 0; from < of.size(); from += Limits.MAX_SETTLEMENTS) {
+        propose(
+            queue, of.subList(from, Math.min(of.size(), from + Limits.MAX_SETTLEMENTS)), gathering);
+      }
+    });
   }
 
   private void propose(Queue queue, List<Part> parts, Gathering gathering) {
@@ -287,28 +284,27 @@ public record Settling<R>(
       byQueue.computeIfAbsent(part.queue(), same -> new ArrayList<>()).add(part);
     }
     var lost = new HashSet<Part>();
-    byQueue.forEach(
-        (queue, parts) -> {
-          ReceiptHandle first = parts.get(0).handle();
-          OffsetSet outstanding =
-              context
-                  .replica()
-                  .state()
-                  .outstanding(
-                      first.groupId(),
-                      first.topicId(),
-                      queue.queue(),
-                      queue.generation(),
-                      OffsetSet.of(
-                          parts.stream()
-                              .mapToLong(part -> part.handle().offset())
-                              .sorted()
-                              .distinct()
-                              .toArray()));
-          parts.stream()
-              .filter(part -> outstanding.contains(part.handle().offset()))
-              .forEach(lost::add);
-        });
+    byQueue.forEach((queue, parts) -> {
+      ReceiptHandle first = parts.get(0).handle();
+      OffsetSet outstanding =
+          context
+              .replica()
+              .state()
+              .outstanding(
+                  first.groupId(),
+                  first.topicId(),
+                  queue.queue(),
+                  queue.generation(),
+                  OffsetSet.of(
+                      parts.stream()
+                          .mapToLong(part -> part.handle().offset())
+                          .sorted()
+                          .distinct()
+                          .toArray()));
+      parts.stream()
+          .filter(part -> outstanding.contains(part.handle().offset()))
+          .forEach(lost::add);
+    });
     return lost;
   }
 

@@ -162,15 +162,14 @@ final class BrokerProducer {
     SequencedBatch request =
         call.batch().encode(call.identity().producer(), call.identity().sequence());
     // The thread may be in the context of an earlier call whose response it has handled.
-    Context.ROOT.run(
-        () ->
-            OwnerSend.call(
-                call.group(),
-                call.group().newWaitBudget(Context.ROOT),
-                BatchSendsGrpc.getSendSequencedMethod(),
-                request,
-                new BatchCall(call.group(), request, call.batch().hasOnlyIds()),
-                Observers.of(receipt -> stored(call, receipt), failure -> failed(call, failure))));
+    Context.ROOT.run(() ->
+        OwnerSend.call(
+            call.group(),
+            call.group().newWaitBudget(Context.ROOT),
+            BatchSendsGrpc.getSendSequencedMethod(),
+            request,
+            new BatchCall(call.group(), request, call.batch().hasOnlyIds()),
+            Observers.of(receipt -> stored(call, receipt), failure -> failed(call, failure))));
   }
 
   private void stored(Call call, BatchReceipt receipt) {

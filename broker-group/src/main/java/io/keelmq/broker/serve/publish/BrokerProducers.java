@@ -72,13 +72,11 @@ public final class BrokerProducers {
     int queue = head(layout, position);
     return owner(layout, queue)
         .filter(group -> group.replica().leadership().leaderAddress().isPresent())
-        .flatMap(
-            group ->
-                topicForBatches(group, layout, queue)
-                    .filter(
-                        topic ->
-                            topic.version() == layout.version()
-                                && !new CopiesElsewhere(group, topic, queue).arePossible(run)))
+        .flatMap(group ->
+            topicForBatches(group, layout, queue)
+                .filter(topic ->
+                    topic.version() == layout.version()
+                        && !new CopiesElsewhere(group, topic, queue).arePossible(run)))
         .isPresent();
   }
 

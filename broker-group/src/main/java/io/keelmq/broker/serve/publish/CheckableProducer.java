@@ -52,14 +52,13 @@ final class CheckableProducer implements TransactionChecks.Asked {
   @Override
   public CompletableFuture<Boolean> ask(TransactionCheck check) {
     var sent = new CompletableFuture<Boolean>();
-    serial.execute(
-        () -> {
-          boolean ready = !ended.getAsBoolean() && producerSide.isReady();
-          if (ready) {
-            producerSide.onNext(PublishResponse.newBuilder().setCheck(check).build());
-          }
-          sent.complete(ready);
-        });
+    serial.execute(() -> {
+      boolean ready = !ended.getAsBoolean() && producerSide.isReady();
+      if (ready) {
+        producerSide.onNext(PublishResponse.newBuilder().setCheck(check).build());
+      }
+      sent.complete(ready);
+    });
     return sent;
   }
 }

@@ -43,14 +43,13 @@ public final class ChecksService extends ChecksGrpc.ChecksImplBase {
     var checks = new ArrayList<HeardCheck>(request.getChecksCount());
     for (ReportHeardRequest.HeardCheck reported : request.getChecksList()) {
       HeldId.parse(reported.getHeldId())
-          .ifPresent(
-              held ->
-                  checks.add(
-                      HeardCheck.newBuilder()
-                          .setTopicId(reported.getTopicId())
-                          .setHeld(held.toProto())
-                          .setCheck(reported.getCheck())
-                          .build()));
+          .ifPresent(held ->
+              checks.add(
+                  HeardCheck.newBuilder()
+                      .setTopicId(reported.getTopicId())
+                      .setHeld(held.toProto())
+                      .setCheck(reported.getCheck())
+                      .build()));
     }
     if (!checks.isEmpty()) {
       heard.propose(checks);

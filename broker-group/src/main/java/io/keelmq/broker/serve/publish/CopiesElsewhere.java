@@ -47,18 +47,17 @@ record CopiesElsewhere(ServerContext here, Topic topic, int queue) {
           found.thenCompose(
               known -> known.getDuplicate() ? completedFuture(known) : ask(head, run, known));
     }
-    return found.thenCompose(
-        known -> {
-          if (known.getDuplicate()) {
-            return completedFuture(Optional.of(known));
-          }
-          if (known.getQueue() == own) {
-            return completedFuture(Optional.empty());
-          }
-          int bound = head(known.getQueue());
-          return call(bound, (group, answer) -> OwnerSend.send(group, run.to(bound), answer))
-              .thenApply(Optional::of);
-        });
+    return found.thenCompose(known -> {
+      if (known.getDuplicate()) {
+        return completedFuture(Optional.of(known));
+      }
+      if (known.getQueue() == own) {
+        return completedFuture(Optional.empty());
+      }
+      int bound = head(known.getQueue());
+      return call(bound, (group, answer) -> OwnerSend.send(group, run.to(bound), answer))
+          .thenApply(Optional::of);
+    });
   }
 
   /**

@@ -128,8 +128,7 @@ public final class HeardChecks {
         .peers()
         .callLeader(
             context.group(), ChecksGrpc.getReportHeardMethod(), request.build(), CALL_MILLIS)
-        .whenComplete(
-            (answer, failure) ->
-                LOG.debug("the report of {} delivered checks has ended", checks.size(), failure));
+        .whenComplete((answer, failure) ->
+            LOG.debug("the report of {} delivered checks has ended", checks.size(), failure));
   }
 }

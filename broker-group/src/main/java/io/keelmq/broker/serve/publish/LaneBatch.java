@@ -131,9 +131,8 @@ final class LaneBatch {
   }
 
   void stored(BatchReceipt receipt) {
-    placesByLoop.forEach(
-        (loop, places) ->
-            BrokerProducer.onLoop(loop, () -> places.forEach(place -> place.answer(receipt))));
+    placesByLoop.forEach((loop, places) ->
+        BrokerProducer.onLoop(loop, () -> places.forEach(place -> place.answer(receipt))));
     parts.forEach(part -> part.lane().proceed());
   }
 

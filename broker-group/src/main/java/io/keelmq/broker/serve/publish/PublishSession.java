@@ -107,11 +107,10 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
 
   /** Accepts no more batches, and ends the stream when all accepted ones have their receipts. */
   public void stop() {
-    serial.execute(
-        () -> {
-          stopping = true;
-          proceed();
-        });
+    serial.execute(() -> {
+      stopping = true;
+      proceed();
+    });
   }
 
   @Override
@@ -160,11 +159,10 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
 
   @Override
   public void onCompleted() {
-    serial.execute(
-        () -> {
-          producerIsDone = true;
-          proceed();
-        });
+    serial.execute(() -> {
+      producerIsDone = true;
+      proceed();
+    });
   }
 
   private void arrived(PublishRequest request, Optional<RpcError> refusal) {
@@ -174,10 +172,8 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
     requested = false;
     if (producer.isPresent() != request.hasBatch()) {
       refuse(
-          refusal.orElseGet(
-              () ->
-                  RpcError.invalid(
-                      "the first request opens the producer, all others are batches")));
+          refusal.orElseGet(() ->
+              RpcError.invalid("the first request opens the producer, all others are batches")));
     } else if (producer.isEmpty()) {
       refusal.ifPresentOrElse(this::refuse, () -> open(request.getOpen()));
     } else {
@@ -275,28 +271,26 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
    * @param stores whether the group has stored anything since the last call
    */
   void reportIfBusy(boolean stores) {
-    serial.execute(
-        () -> {
-          long arrived = arriving.map(GatedCall::receivedBytes).orElse(0L);
-          boolean works = stores || arrived > arrivedBytes;
-          boolean owes = !pending.isEmpty() || arriving.filter(GatedCall::hasUnread).isPresent();
-          if (works && owes && !answered) {
-            busy();
-          }
-          arrivedBytes = arrived;
-          answered = false;
-        });
+    serial.execute(() -> {
+      long arrived = arriving.map(GatedCall::receivedBytes).orElse(0L);
+      boolean works = stores || arrived > arrivedBytes;
+      boolean owes = !pending.isEmpty() || arriving.filter(GatedCall::hasUnread).isPresent();
+      if (works && owes && !answered) {
+        busy();
+      }
+      arrivedBytes = arrived;
+      answered = false;
+    });
   }
 
   @Override
   public void busy() {
-    serial.execute(
-        () -> {
-          if (opened && !ended && producer.orElseThrow().getTakesBusy() && producerSide.isReady()) {
-            producerSide.onNext(BUSY);
-            answered = true;
-          }
-        });
+    serial.execute(() -> {
+      if (opened && !ended && producer.orElseThrow().getTakesBusy() && producerSide.isReady()) {
+        producerSide.onNext(BUSY);
+        answered = true;
+      }
+    });
   }
 
   private void count(PendingBatch batch) {
@@ -367,82 +361,74 @@ public final class PublishSession implements StreamObserver<PublishRequest>, Pub
 
   @Override
   public void judged(PendingBatch batch, int copy, BatchReceipt.Builder receipt) {
-    serial.execute(
-        () -> {
-          batch.closeCopy();
-          boolean stored = receipt.getCode() == Code.OK;
-          // If an old copy is stored, the batch is decided. If it is not, a newer copy may still
-          // be.
-          if (!ended && !batch.isDecided() && (stored || batch.isLive(copy))) {
-            if (!stored
-                && lacksPredecessor(receipt.getCode())
-                && pending.hasUndecidedBefore(batch)) {
-              pending.goBackTo(batch);
-              inTrouble(
-                  new RpcError(receipt.getCode(), receipt.getMessage()),
-                  ServerContext.OVERLOAD_PAUSE.toMillis());
-            } else {
-              batch.decide(receipt);
-              route.accepted();
-            }
-            proceed();
-          }
-        });
+    serial.execute(() -> {
+      batch.closeCopy();
+      boolean stored = receipt.getCode() == Code.OK;
+      // If an old copy is stored, the batch is decided. If it is not, a newer copy may still
+      // be.
+      if (!ended && !batch.isDecided() && (stored || batch.isLive(copy))) {
+        if (!stored && lacksPredecessor(receipt.getCode()) && pending.hasUndecidedBefore(batch)) {
+          pending.goBackTo(batch);
+          inTrouble(
+              new RpcError(receipt.getCode(), receipt.getMessage()),
+              ServerContext.OVERLOAD_PAUSE.toMillis());
+        } else {
+          batch.decide(receipt);
+          route.accepted();
+        }
+        proceed();
+      }
+    });
   }
 
   @Override
   public void notTaken(PendingBatch batch, int copy, RpcError why) {
-    serial.execute(
-        () -> {
-          batch.closeCopy();
-          if (!ended && batch.isLive(copy)) {
-            loseTarget(why);
-          }
-        });
+    serial.execute(() -> {
+      batch.closeCopy();
+      if (!ended && batch.isLive(copy)) {
+        loseTarget(why);
+      }
+    });
   }
 
   @Override
   public void overloaded(PendingBatch batch, int copy, RpcError why) {
-    serial.execute(
-        () -> {
-          batch.closeCopy();
-          if (!ended && batch.isLive(copy)) {
-            pending.goBackTo(batch);
-            inTrouble(why, ServerContext.OVERLOAD_PAUSE.toMillis());
-            proceed();
-          }
-        });
+    serial.execute(() -> {
+      batch.closeCopy();
+      if (!ended && batch.isLive(copy)) {
+        pending.goBackTo(batch);
+        inTrouble(why, ServerContext.OVERLOAD_PAUSE.toMillis());
+        proceed();
+      }
+    });
   }
 
   @Override
   public void lost(PendingBatch batch, int copy, String why) {
-    serial.execute(
-        () -> {
-          batch.loseCopy();
-          if (!ended && batch.isLive(copy)) {
-            loseTarget(new RpcError(Code.OUTCOME_UNKNOWN, why));
-          }
-        });
+    serial.execute(() -> {
+      batch.loseCopy();
+      if (!ended && batch.isLive(copy)) {
+        loseTarget(new RpcError(Code.OUTCOME_UNKNOWN, why));
+      }
+    });
   }
 
   @Override
   public void refused(PublishTarget gone, RpcError why) {
-    serial.execute(
-        () -> {
-          if (!ended && target.filter(gone::equals).isPresent()) {
-            refuse(why);
-          }
-        });
+    serial.execute(() -> {
+      if (!ended && target.filter(gone::equals).isPresent()) {
+        refuse(why);
+      }
+    });
   }
 
   @Override
   public void broken(PublishTarget gone, String why) {
-    serial.execute(
-        () -> {
-          if (!ended && target.filter(gone::equals).isPresent()) {
-            loseTarget(RpcError.noLeader(why));
-          }
-        });
+    serial.execute(() -> {
+      if (!ended && target.filter(gone::equals).isPresent()) {
+        loseTarget(RpcError.noLeader(why));
+      }
+    });
   }
 
   private static boolean lacksPredecessor(Code code) {

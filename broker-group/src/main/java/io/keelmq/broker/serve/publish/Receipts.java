@@ -45,18 +45,15 @@ record Receipts(ServerContext context, String topic, Reply.Stored stored, boolea
     return state
         .topic(topic)
         .filter(found -> hasTimerKeys || found.has(queue))
-        .flatMap(
-            found ->
-                held.isPresent()
-                    ? state.held(found.id(), held.get()).map(StateRecords.HeldRun::run)
-                    : state.runs(found.id(), queue, offset, 1).stream()
-                        .filter(run -> run.firstOffset() <= offset)
-                        .findFirst())
-        .map(
-            run ->
-                Math.max(
-                    1,
-                    state.timeline().clockMillis(state.applied().timeMillis()) - run.timeMillis()))
+        .flatMap(found ->
+            held.isPresent()
+                ? state.held(found.id(), held.get()).map(StateRecords.HeldRun::run)
+                : state.runs(found.id(), queue, offset, 1).stream()
+                    .filter(run -> run.firstOffset() <= offset)
+                    .findFirst())
+        .map(run ->
+            Math.max(
+                1, state.timeline().clockMillis(state.applied().timeMillis()) - run.timeMillis()))
         .orElse(0L);
   }
 

@@ -131,20 +131,18 @@ final class SendCall implements LeaderCall.AtLeader<SendResponse> {
       Topic topic, int queue, Consumer<LeaderCall.Answer<SendResponse>> done) {
     List<CompletableFuture<Optional<SendResponse>>> copies =
         sends.stream().map(new CopiesElsewhere(context, topic, queue)::find).toList();
-    var unused =
+    var _ =
         CompletableFuture.allOf(copies.toArray(CompletableFuture<?>[]::new))
-            .thenRun(
-                () ->
-                    propose(
-                        queue,
-                        OptionalLong.of(topic.version()),
-                        copies.stream().map(CompletableFuture::join).toList(),
-                        done))
-            .exceptionally(
-                failure -> {
-                  done.accept(toRepeat(StatusDetails.fromThrowable(failure)));
-                  return null;
-                });
+            .thenRun(() ->
+                propose(
+                    queue,
+                    OptionalLong.of(topic.version()),
+                    copies.stream().map(CompletableFuture::join).toList(),
+                    done))
+            .exceptionally(failure -> {
+              done.accept(toRepeat(StatusDetails.fromThrowable(failure)));
+              return null;
+            });
   }
 
   private static LeaderCall.Answer<SendResponse> toRepeat(ErrorDetail error) {

@@ -64,23 +64,22 @@ public final class SingleSends {
     // The message waits both as an object and as bytes.
     long bytes = 2L * run.bytes() + OVERHEAD_BYTES;
     waitingBytes.addAndGet(bytes);
-    var unused =
+    var _ =
         lanes
             .store(
                 run,
                 layout.get(),
                 position,
                 result -> call.run(() -> startAlone(here, run, result)))
-            .whenComplete(
-                (response, failure) -> {
-                  eviction.end();
-                  waitingBytes.addAndGet(-bytes);
-                  if (failure == null) {
-                    Observers.respond(caller, response);
-                  } else {
-                    caller.onError(failure);
-                  }
-                });
+            .whenComplete((response, failure) -> {
+              eviction.end();
+              waitingBytes.addAndGet(-bytes);
+              if (failure == null) {
+                Observers.respond(caller, response);
+              } else {
+                caller.onError(failure);
+              }
+            });
   }
 
   /** An exception would leave the lane of the send without a call. */

@@ -258,15 +258,14 @@ public final class TransactionChecks {
     } else {
       return;
     }
-    var unused =
-        received.thenAccept(
-            got -> {
-              if (got) {
-                heard.run();
-              } else {
-                stats.checksDropped.increment();
-              }
-            });
+    var _ =
+        received.thenAccept(got -> {
+          if (got) {
+            heard.run();
+          } else {
+            stats.checksDropped.increment();
+          }
+        });
   }
 
   /** Selects producers in rotation and skips those that do not read their stream. */
@@ -297,11 +296,9 @@ public final class TransactionChecks {
   public static Optional<Found> read(StateView state, MessageLog log, long topicId, HeldRun held) {
     return log.records(held.run())
         .map(records -> new Found(held, records))
-        .or(
-            () ->
-                state
-                    .held(topicId, held.id())
-                    .flatMap(
-                        now -> log.records(now.run()).map(records -> new Found(now, records))));
+        .or(() ->
+            state
+                .held(topicId, held.id())
+                .flatMap(now -> log.records(now.run()).map(records -> new Found(now, records))));
   }
 }

@@ -151,13 +151,12 @@ public final class ConsumeRates {
       isBooking = true;
       book.apply(BookTurnRequest.newBuilder().setConsumerGroup(group).setNanos(nanos).build())
           .exceptionally(ConsumeRates::withoutBook)
-          .thenAccept(
-              turn -> {
-                if (turn.getWaitNanos() > 0) {
-                  countDelay();
-                }
-                later(turn.getWaitNanos(), () -> begin(rate, turn.getBooked() ? nanos : 0));
-              });
+          .thenAccept(turn -> {
+            if (turn.getWaitNanos() > 0) {
+              countDelay();
+            }
+            later(turn.getWaitNanos(), () -> begin(rate, turn.getBooked() ? nanos : 0));
+          });
     }
 
     /** Time that was booked at a lower rate would be a burst at the new one. */

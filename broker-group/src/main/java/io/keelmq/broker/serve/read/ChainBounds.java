@@ -57,15 +57,14 @@ public final class ChainBounds {
       ServerContext home, LocateRequest request, InstantSource clock) {
     long askedMillis = clock.millis();
     return ask(home, request)
-        .thenCompose(
-            found -> {
-              ClockOffset offset =
-                  ClockOffset.of(askedMillis, found.getLogTimeMillis(), clock.millis());
-              long millis = ClockOffset.NONE.translate(request.getTimeMillis(), offset);
-              return millis < request.getTimeMillis()
-                  ? ask(home, request.toBuilder().setTimeMillis(millis).build())
-                  : CompletableFuture.completedFuture(found);
-            });
+        .thenCompose(found -> {
+          ClockOffset offset =
+              ClockOffset.of(askedMillis, found.getLogTimeMillis(), clock.millis());
+          long millis = ClockOffset.NONE.translate(request.getTimeMillis(), offset);
+          return millis < request.getTimeMillis()
+              ? ask(home, request.toBuilder().setTimeMillis(millis).build())
+              : CompletableFuture.completedFuture(found);
+        });
   }
 
   private static CompletableFuture<LocateResponse> ask(ServerContext home, LocateRequest request) {
@@ -79,21 +78,18 @@ public final class ChainBounds {
     var whole = LocateResponse.newBuilder().setEndOffset(chain.last().start());
     var firstOffsets = new HashMap<Integer, Long>();
     var offsetsAtTime = new HashMap<Integer, Long>();
-    oldestFirst.forEach(
-        (queue, answer) -> {
-          LocateResponse link = answer.join();
-          firstOffsets.put(queue, link.getFirstOffset());
-          offsetsAtTime.put(queue, link.getOffsetAtTime());
-          if (whole.getFirstTimeMillis() == 0) {
-            whole.setFirstTimeMillis(link.getFirstTimeMillis());
-          }
-          whole.setLastTimeMillis(Math.max(whole.getLastTimeMillis(), link.getLastTimeMillis()));
-          if (queue == chain.last().queue()) {
-            whole
-                .setExists(link.getExists())
-                .setEndOffset(chain.last().start() + link.getEndOffset());
-          }
-        });
+    oldestFirst.forEach((queue, answer) -> {
+      LocateResponse link = answer.join();
+      firstOffsets.put(queue, link.getFirstOffset());
+      offsetsAtTime.put(queue, link.getOffsetAtTime());
+      if (whole.getFirstTimeMillis() == 0) {
+        whole.setFirstTimeMillis(link.getFirstTimeMillis());
+      }
+      whole.setLastTimeMillis(Math.max(whole.getLastTimeMillis(), link.getLastTimeMillis()));
+      if (queue == chain.last().queue()) {
+        whole.setExists(link.getExists()).setEndOffset(chain.last().start() + link.getEndOffset());
+      }
+    });
     return whole
         .setFirstOffset(chain.join(firstOffsets))
         .setOffsetAtTime(chain.join(offsetsAtTime))

@@ -310,19 +310,18 @@ public final class MergedRead implements UnreadBytes.Reader {
         return;
       }
       String address = addresses.get(attempts++ % addresses.size());
-      callContext.run(
-          () -> {
-            ClientCall<ReadRequest, ReadResponse> next =
-                owner
-                    .get()
-                    .forwarder()
-                    .to(address, user)
-                    .newCall(StreamsGrpc.getReadMethod(), CallOptions.DEFAULT);
-            next.start(this, new Metadata());
-            call = Optional.of(next);
-            next.sendMessage(own);
-            next.halfClose();
-          });
+      callContext.run(() -> {
+        ClientCall<ReadRequest, ReadResponse> next =
+            owner
+                .get()
+                .forwarder()
+                .to(address, user)
+                .newCall(StreamsGrpc.getReadMethod(), CallOptions.DEFAULT);
+        next.start(this, new Metadata());
+        call = Optional.of(next);
+        next.sendMessage(own);
+        next.halfClose();
+      });
       asked = false;
       ask();
     }
@@ -336,13 +335,12 @@ public final class MergedRead implements UnreadBytes.Reader {
 
     @Override
     public void onMessage(ReadResponse event) {
-      serial.execute(
-          () -> {
-            asked = false;
-            if (!ended) {
-              received(this, event);
-            }
-          });
+      serial.execute(() -> {
+        asked = false;
+        if (!ended) {
+          received(this, event);
+        }
+      });
     }
 
     @Override

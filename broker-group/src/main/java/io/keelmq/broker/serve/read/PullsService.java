@@ -76,14 +76,13 @@ public final class PullsService extends PullsGrpc.PullsImplBase {
                 end, Math.min(request.getWaitMillis(), MAX_WAIT_MILLIS), TimeUnit.MILLISECONDS);
     open.add(changed);
     limit.add(1);
-    var unused =
-        changed.thenRun(
-            () -> {
-              open.remove(changed);
-              limit.release(1);
-              timeout.cancel(false);
-              Observers.respond(caller, AwaitChangeResponse.getDefaultInstance());
-            });
+    var _ =
+        changed.thenRun(() -> {
+          open.remove(changed);
+          limit.release(1);
+          timeout.cancel(false);
+          Observers.respond(caller, AwaitChangeResponse.getDefaultInstance());
+        });
     waits.await(request, changed);
     if (stopping) {
       end.run();

@@ -163,11 +163,10 @@ final class QueueFetch {
   private Optional<Answer<FetchResponse>> stepInMemory(StateView state) {
     return state
         .fromMemory(this::step)
-        .orElseGet(
-            () -> {
-              queueStep();
-              return Optional.empty();
-            });
+        .orElseGet(() -> {
+          queueStep();
+          return Optional.empty();
+        });
   }
 
   private void queueStep() {

@@ -106,16 +106,15 @@ public final class QueueReads {
       LeaderCall.start(group, method, request, atReplica, caller);
       return;
     }
-    atReplica.run(
-        answer -> {
-          if (answer instanceof Answer.Final<R> done) {
-            Observers.respond(caller, done.response());
-          } else if (answer instanceof Answer.Refused<R> refused) {
-            caller.onError(group.refuse(refused.why()));
-          } else {
-            LeaderCall.start(group, method, request, atReplica, caller);
-          }
-        });
+    atReplica.run(answer -> {
+      if (answer instanceof Answer.Final<R> done) {
+        Observers.respond(caller, done.response());
+      } else if (answer instanceof Answer.Refused<R> refused) {
+        caller.onError(group.refuse(refused.why()));
+      } else {
+        LeaderCall.start(group, method, request, atReplica, caller);
+      }
+    });
   }
 
   static AtLeader<LocateResponse> locating(ServerContext group, LocateRequest request) {
@@ -130,22 +129,21 @@ public final class QueueReads {
     state
         .topic(request.getTopic())
         .filter(topic -> topic.has(queue))
-        .ifPresent(
-            topic -> {
-              if (request.hasTimeMillis()) {
-                found.setOffsetAtTime(state.offsetAt(topic.id(), queue, request.getTimeMillis()));
-              }
-              QueueBounds bounds = state.bounds(topic.id(), queue);
-              found
-                  .setExists(true)
-                  .setFirstOffset(bounds.firstOffset())
-                  .setEndOffset(bounds.endOffset());
-              if (bounds.firstOffset() < bounds.endOffset()) {
-                found
-                    .setFirstTimeMillis(timeOf(state, topic.id(), queue, bounds.firstOffset()))
-                    .setLastTimeMillis(timeOf(state, topic.id(), queue, bounds.endOffset() - 1));
-              }
-            });
+        .ifPresent(topic -> {
+          if (request.hasTimeMillis()) {
+            found.setOffsetAtTime(state.offsetAt(topic.id(), queue, request.getTimeMillis()));
+          }
+          QueueBounds bounds = state.bounds(topic.id(), queue);
+          found
+              .setExists(true)
+              .setFirstOffset(bounds.firstOffset())
+              .setEndOffset(bounds.endOffset());
+          if (bounds.firstOffset() < bounds.endOffset()) {
+            found
+                .setFirstTimeMillis(timeOf(state, topic.id(), queue, bounds.firstOffset()))
+                .setLastTimeMillis(timeOf(state, topic.id(), queue, bounds.endOffset() - 1));
+          }
+        });
     return new Answer.Final<>(found.build());
   }
 

@@ -47,7 +47,7 @@ public final class QueueWaits {
     // Each change is watched before it is checked, so that none falls between the two.
     wait.watch(new ParkedReads.TopicChange(request.getTopic()));
     wait.watch(new ParkedReads.Reset(request.getConsumerGroup(), request.getTopic()));
-    var unused = changed.thenRun(wait::end);
+    var _ = changed.thenRun(wait::end);
     StateView state = context.replica().state();
     Consumer<Boolean> checked =
         hasChanged -> {
@@ -91,15 +91,14 @@ public final class QueueWaits {
                 request,
                 request.getWaitMillis() + RELAY_MILLIS);
     obsolete.thenRun(() -> call.cancel(false));
-    call.whenComplete(
-        (answer, failure) -> {
-          group.watch().remove(cancel);
-          if (failure == null) {
-            changed.complete(null);
-          } else if (!changed.isDone()) {
-            group.callLater(() -> awaitElsewhere(group, request, changed), RELAY_RETRY_MILLIS);
-          }
-        });
+    call.whenComplete((answer, failure) -> {
+      group.watch().remove(cancel);
+      if (failure == null) {
+        changed.complete(null);
+      } else if (!changed.isDone()) {
+        group.callLater(() -> awaitElsewhere(group, request, changed), RELAY_RETRY_MILLIS);
+      }
+    });
   }
 
   /** Returns whether the change has already happened. */

@@ -104,12 +104,11 @@ final class ReadEvents {
             .setStoreTimeMillis(first.timeMillis());
     first
         .source()
-        .ifPresent(
-            source ->
-                batch.setSource(
-                    ReplyMapper.source(
-                        source.plus(cursor.next - first.firstOffset()),
-                        topicNames.apply(source.topicId()))));
+        .ifPresent(source ->
+            batch.setSource(
+                ReplyMapper.source(
+                    source.plus(cursor.next - first.firstOffset()),
+                    topicNames.apply(source.topicId()))));
     return batch.build();
   }
 }

@@ -58,22 +58,20 @@ public final class ReadStarts {
     var read = ReadRequest.newBuilder().setTopic(request.getTopic()).setFrom(request.getFrom());
     request
         .getTargetsList()
-        .forEach(
-            target ->
-                read.addQueuesBuilder()
-                    .setQueue(target.getQueue())
-                    .setFrom(target.hasFrom() ? target.getFrom() : request.getFrom()));
+        .forEach(target ->
+            read.addQueuesBuilder()
+                .setQueue(target.getQueue())
+                .setFrom(target.hasFrom() ? target.getFrom() : request.getFrom()));
     return read.build();
   }
 
   public static Topic topic(StateView state, String name) throws InvalidRequest {
     return state
         .topic(name)
-        .orElseThrow(
-            () ->
-                new InvalidRequest(
-                    Code.TOPIC_NOT_FOUND,
-                    "topic " + name + " does not exist: create it, or check the name"));
+        .orElseThrow(() ->
+            new InvalidRequest(
+                Code.TOPIC_NOT_FOUND,
+                "topic " + name + " does not exist: create it, or check the name"));
   }
 
   public static List<Start> of(StateView state, Topic topic, ReadRequest request)

@@ -112,11 +112,10 @@ public final class ReadStream implements UnreadBytes.Reader {
   public void start() {
     context.stats().openReaders.increment();
     caller.setOnReadyHandler(this::call);
-    caller.setOnCancelHandler(
-        () -> {
-          cancelled = true;
-          call();
-        });
+    caller.setOnCancelHandler(() -> {
+      cancelled = true;
+      call();
+    });
     context
         .replica()
         .readPoint(

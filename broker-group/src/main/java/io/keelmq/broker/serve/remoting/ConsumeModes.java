@@ -29,11 +29,10 @@ public record ConsumeModes(RemotingContext context) {
     var request = GetGroupUseRequest.newBuilder().setConsumerGroup(consumerGroup).build();
     return peers()
         .callLeader(context.groups().first(), PopsGrpc.getGetGroupUseMethod(), request, CALL_MILLIS)
-        .thenCompose(
-            first ->
-                first.getUsed()
-                    ? CompletableFuture.completedFuture(isLease(first))
-                    : popsElsewhere(request, first));
+        .thenCompose(first ->
+            first.getUsed()
+                ? CompletableFuture.completedFuture(isLease(first))
+                : popsElsewhere(request, first));
   }
 
   /**
@@ -64,17 +63,15 @@ public record ConsumeModes(RemotingContext context) {
             .toList();
     return peers()
         .callAll(others, PopsGrpc.getGetGroupUseMethod(), request, CALL_MILLIS)
-        .thenApply(
-            answers -> {
-              Optional<GetGroupUseResponse> use =
-                  answers.values().stream().filter(GetGroupUseResponse::getUsed).findFirst();
-              if (use.isEmpty() && isLease(first) && answers.size() < others.size()) {
-                throw RemotingErrors.of(
-                    RpcError.noLeader(
-                        "a broker group does not report how the consumer group is used"));
-              }
-              return use.map(ConsumeModes::isLease).orElse(first.getAssignsPops());
-            });
+        .thenApply(answers -> {
+          Optional<GetGroupUseResponse> use =
+              answers.values().stream().filter(GetGroupUseResponse::getUsed).findFirst();
+          if (use.isEmpty() && isLease(first) && answers.size() < others.size()) {
+            throw RemotingErrors.of(
+                RpcError.noLeader("a broker group does not report how the consumer group is used"));
+          }
+          return use.map(ConsumeModes::isLease).orElse(first.getAssignsPops());
+        });
   }
 
   private static boolean isLease(GetGroupUseResponse use) {

@@ -45,17 +45,16 @@ public final class RecentCalls<Q, R> {
       }
       calls.put(request, call);
     }
-    var unused =
+    var _ =
         callee
             .apply(request)
-            .whenComplete(
-                (result, failure) -> {
-                  if (failure == null) {
-                    call.result().complete(result);
-                  } else {
-                    call.result().completeExceptionally(failure);
-                  }
-                });
+            .whenComplete((result, failure) -> {
+              if (failure == null) {
+                call.result().complete(result);
+              } else {
+                call.result().completeExceptionally(failure);
+              }
+            });
     return Optional.of(call.result());
   }
 

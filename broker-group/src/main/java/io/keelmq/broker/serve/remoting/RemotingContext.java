@@ -113,15 +113,14 @@ public record RemotingContext(
   }
 
   private static CompletableFuture<TopicLayout> fromLeader(ServerContext first, String name) {
-    return RemotingErrors.<TopicDescription>future(
-            observer ->
-                LeaderCall.start(
-                    first,
-                    AdminGrpc.getDescribeTopicMethod(),
-                    DescribeTopicRequest.newBuilder().setTopic(name).build(),
-                    // A group without a replica here is never led here.
-                    done -> done.accept(new LeaderCall.Answer.NotDone<>(RpcError.notInitialized())),
-                    observer))
+    return RemotingErrors.<TopicDescription>future(observer ->
+            LeaderCall.start(
+                first,
+                AdminGrpc.getDescribeTopicMethod(),
+                DescribeTopicRequest.newBuilder().setTopic(name).build(),
+                // A group without a replica here is never led here.
+                done -> done.accept(new LeaderCall.Answer.NotDone<>(RpcError.notInitialized())),
+                observer))
         .thenApply(found -> TopicLayout.of(found, first.group()));
   }
 

@@ -76,11 +76,10 @@ public final class RemotingDrain {
           && request.code() != RequestCode.LITE_PULL
           && request.code() != RequestCode.POP) {
         calls.open.incrementAndGet();
-        answer.whenComplete(
-            (result, failure) -> {
-              calls.endedNanos = scheduler.nanoTime();
-              calls.open.decrementAndGet();
-            });
+        answer.whenComplete((result, failure) -> {
+          calls.endedNanos = scheduler.nanoTime();
+          calls.open.decrementAndGet();
+        });
       }
       return answer;
     };
@@ -126,12 +125,11 @@ public final class RemotingDrain {
       return false;
     }
     if (options.hasLoadBalancer() && now - begunNanos >= timeToLeave().toNanos()) {
-      connections.forEach(
-          (connection, calls) -> {
-            if (calls.open.get() == 0 && now - calls.endedNanos >= QUIET.toNanos()) {
-              connection.close();
-            }
-          });
+      connections.forEach((connection, calls) -> {
+        if (calls.open.get() == 0 && now - calls.endedNanos >= QUIET.toNanos()) {
+          connection.close();
+        }
+      });
     }
     return !connections.isEmpty();
   }

@@ -118,7 +118,7 @@ final class CheckStreams extends SdkProducersGrpc.SdkProducersImplBase {
         };
     context.call(
         () -> {
-          var unused =
+          var _ =
               (request.getClientId().isEmpty() ? giveToAny(request.getCheck()) : giveHere(request))
                   .thenAccept(answer);
         },

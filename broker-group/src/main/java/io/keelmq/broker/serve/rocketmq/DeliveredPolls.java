@@ -80,11 +80,10 @@ final class DeliveredPolls {
   private static List<String> oneOfEachLease(List<String> handles) {
     Set<Object> leases = new HashSet<>();
     return handles.stream()
-        .filter(
-            handle ->
-                ReceiptHandle.parse(handle)
-                    .filter(one -> leases.add(List.of(one.groupId(), one.topicId(), one.lease())))
-                    .isPresent())
+        .filter(handle ->
+            ReceiptHandle.parse(handle)
+                .filter(one -> leases.add(List.of(one.groupId(), one.topicId(), one.lease())))
+                .isPresent())
         .toList();
   }
 
@@ -167,16 +166,15 @@ final class DeliveredPolls {
           .peers()
           .callLeader(
               context.group(), PollsGrpc.getReportReachedMethod(), request.build(), CALL_MILLIS)
-          .whenComplete(
-              (answer, failure) -> {
-                if (failure == null) {
-                  reported(leader, some);
-                } else {
-                  LOG.debug("the report of {} leases to the leader failed", some.size(), failure);
-                  again(some);
-                }
-                tickUnlessDone();
-              });
+          .whenComplete((answer, failure) -> {
+            if (failure == null) {
+              reported(leader, some);
+            } else {
+              LOG.debug("the report of {} leases to the leader failed", some.size(), failure);
+              again(some);
+            }
+            tickUnlessDone();
+          });
     }
   }
 

@@ -114,14 +114,12 @@ record Heartbeats(ServiceContext served, ServedBrokerGroups groups) {
       Caller from,
       Consumer<MessagingServiceGrpc.MessagingServiceStub> report) {
     leader(group, from)
-        .ifPresent(
-            leader ->
-                // In the root context, because the client's call ends before this one.
-                Context.ROOT.run(
-                    () ->
-                        report.accept(
-                            MessagingServiceGrpc.newStub(leader)
-                                .withDeadline(group.context().deadline(REPORT_WITHIN_MILLIS)))));
+        .ifPresent(leader ->
+            // In the root context, because the client's call ends before this one.
+            Context.ROOT.run(() ->
+                report.accept(
+                    MessagingServiceGrpc.newStub(leader)
+                        .withDeadline(group.context().deadline(REPORT_WITHIN_MILLIS)))));
   }
 
   /** The leader, if it is another replica and this call was not forwarded. */

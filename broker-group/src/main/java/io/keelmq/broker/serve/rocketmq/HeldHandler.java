@@ -61,11 +61,10 @@ record HeldHandler(ServiceContext served, ServedBrokerGroups groups, AdminChange
     Optional<HeldHandle> handle = HeldHandle.ofRecallHandle(request.getRecallHandle());
     if (refusal.isPresent() || handle.isEmpty()) {
       caller.refuse(
-          refusal.orElseGet(
-              () ->
-                  Statuses.of(
-                      Code.INTERNAL_SERVER_ERROR,
-                      "the recall handle does not come from the send of a delayed message")));
+          refusal.orElseGet(() ->
+              Statuses.of(
+                  Code.INTERNAL_SERVER_ERROR,
+                  "the recall handle does not come from the send of a delayed message")));
       return;
     }
     Origin origin = changes.name(origin(from, request.getRecallHandle()));
@@ -88,12 +87,11 @@ record HeldHandler(ServiceContext served, ServedBrokerGroups groups, AdminChange
         origin,
         topic,
         handle.held(),
-        caller.converting(
-            response ->
-                RecallMessageResponse.newBuilder()
-                    .setStatus(Statuses.OK)
-                    .setMessageId(handle.messageId())
-                    .build()));
+        caller.converting(response ->
+            RecallMessageResponse.newBuilder()
+                .setStatus(Statuses.OK)
+                .setMessageId(handle.messageId())
+                .build()));
   }
 
   /**

@@ -59,21 +59,19 @@ record LiteHandler(ServiceContext served, ServedBrokerGroups groups) {
         AdminGrpc.getSyncLiteNamesMethod(),
         request,
         new LiteSync(first, request),
-        caller.converting(
-            synced -> {
-              // The client has missed these notices.
-              groups.liteNotices.send(first, taken(request, synced.getTakenNamesList()));
-              return response(Statuses.OK);
-            }));
+        caller.converting(synced -> {
+          // The client has missed these notices.
+          groups.liteNotices.send(first, taken(request, synced.getTakenNamesList()));
+          return response(Statuses.OK);
+        }));
   }
 
   private static List<Effect.LiteNameTaken> taken(
       SyncLiteNamesRequest request, List<String> names) {
     return names.stream()
-        .map(
-            name ->
-                new Effect.LiteNameTaken(
-                    request.getConsumerGroup(), request.getTopic(), name, request.getClientId()))
+        .map(name ->
+            new Effect.LiteNameTaken(
+                request.getConsumerGroup(), request.getTopic(), name, request.getClientId()))
         .toList();
   }
 

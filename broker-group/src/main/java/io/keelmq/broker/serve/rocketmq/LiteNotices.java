@@ -61,15 +61,11 @@ final class LiteNotices {
   private static boolean isSubscribed(StateView state, Effect.LiteNameTaken loss) {
     return state
         .topic(loss.topic())
-        .flatMap(
-            topic ->
-                state
-                    .consumerGroup(loss.consumerGroup())
-                    .map(
-                        group ->
-                            state
-                                .lite(topic.id())
-                                .isSubscribed(group.id(), loss.clientId(), loss.name())))
+        .flatMap(topic ->
+            state
+                .consumerGroup(loss.consumerGroup())
+                .map(group ->
+                    state.lite(topic.id()).isSubscribed(group.id(), loss.clientId(), loss.name())))
         .orElse(false);
   }
 }

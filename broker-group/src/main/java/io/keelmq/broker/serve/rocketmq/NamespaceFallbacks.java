@@ -88,17 +88,16 @@ public final class NamespaceFallbacks {
                 request,
                 CALL_MILLIS);
     Peers.orIfTooOld(answer, BindNamespaceResponse.getDefaultInstance())
-        .whenComplete(
-            (response, failure) -> {
-              if (failure != null) {
-                done.accept(refusal(request, StatusDetails.fromThrowable(failure)));
-                return;
-              }
-              if (stateOfFirstGroup().isEmpty()) {
-                askedNanos.put(request, context.now());
-              }
-              done.accept(Optional.empty());
-            });
+        .whenComplete((response, failure) -> {
+          if (failure != null) {
+            done.accept(refusal(request, StatusDetails.fromThrowable(failure)));
+            return;
+          }
+          if (stateOfFirstGroup().isEmpty()) {
+            askedNanos.put(request, context.now());
+          }
+          done.accept(Optional.empty());
+        });
   }
 
   private Optional<RpcError> refusal(BindNamespaceRequest request, ErrorDetail failure) {

@@ -198,14 +198,13 @@ final class ReceiveCall implements PollTranslation<ReceiveMessageResponse> {
     ofClient
         .get()
         .connection()
-        .confirm(
-            confirmed -> {
-              if (confirmed) {
-                arrived(sent, ofClient.get().mayBeCancelled());
-              } else {
-                served.context().callLater(() -> releaseUnconfirmed(sent), 0);
-              }
-            });
+        .confirm(confirmed -> {
+          if (confirmed) {
+            arrived(sent, ofClient.get().mayBeCancelled());
+          } else {
+            served.context().callLater(() -> releaseUnconfirmed(sent), 0);
+          }
+        });
   }
 
   /**

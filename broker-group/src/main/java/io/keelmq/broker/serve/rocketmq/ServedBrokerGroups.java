@@ -112,16 +112,15 @@ final class ServedBrokerGroups {
         .topics()
         .known(topic, asked.topics().scopes(topic, caller))
         .map(TopicLookup.Found::layout)
-        .ifPresent(
-            layout -> {
-              Set<String> added = added(layout, asked.context().now());
-              if (request.getAutoRenew() && layout.groups().contains(wanted)) {
-                names.add(wanted);
-                names.addAll(added);
-              } else {
-                names.addAll(layout.groups());
-              }
-            });
+        .ifPresent(layout -> {
+          Set<String> added = added(layout, asked.context().now());
+          if (request.getAutoRenew() && layout.groups().contains(wanted)) {
+            names.add(wanted);
+            names.addAll(added);
+          } else {
+            names.addAll(layout.groups());
+          }
+        });
     Stream<String> first = names.remove(wanted) ? Stream.of(wanted) : Stream.empty();
     List<ServiceContext> all =
         Stream.concat(first, names.stream()).flatMap(name -> of(name, asked).stream()).toList();

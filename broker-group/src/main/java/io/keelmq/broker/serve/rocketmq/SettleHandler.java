@@ -97,13 +97,12 @@ final class SettleHandler {
       return;
     }
     var joined = new JoinedAcks(request, caller);
-    byGroup.forEach(
-        (holder, entries) -> {
-          var part = request.toBuilder().clearEntries();
-          entries.forEach(entry -> part.addEntries(request.getEntries(entry)));
-          AckMessageRequest its = part.build();
-          ack(holder, from, its, wanted(its, release), joined.of(entries));
-        });
+    byGroup.forEach((holder, entries) -> {
+      var part = request.toBuilder().clearEntries();
+      entries.forEach(entry -> part.addEntries(request.getEntries(entry)));
+      AckMessageRequest its = part.build();
+      ack(holder, from, its, wanted(its, release), joined.of(entries));
+    });
   }
 
   /** The broker group that can settle the message: this one if the handle is not valid. */

@@ -117,42 +117,39 @@ public final class TelemetrySession
 
   /** Makes the client known to the groups that have opened on this broker. */
   void followGroups() {
-    serial.execute(
-        () -> {
-          if (ended) {
-            return;
-          }
-          List<ServiceContext> before = groups;
-          groups = all.hosted();
-          for (ServiceContext group : groups) {
-            if (!before.contains(group)) {
-              group.clients().streamOpened(caller.clientId());
-              group.checks().ifPresent(checks -> checks.add(topics.keySet(), this));
-            }
-          }
-        });
+    serial.execute(() -> {
+      if (ended) {
+        return;
+      }
+      List<ServiceContext> before = groups;
+      groups = all.hosted();
+      for (ServiceContext group : groups) {
+        if (!before.contains(group)) {
+          group.clients().streamOpened(caller.clientId());
+          group.checks().ifPresent(checks -> checks.add(topics.keySet(), this));
+        }
+      }
+    });
   }
 
   /** The server stops, or has too many streams: the client opens another stream elsewhere. */
   void stop() {
-    serial.execute(
-        () -> {
-          if (!ended) {
-            end();
-            client.onCompleted();
-          }
-        });
+    serial.execute(() -> {
+      if (!ended) {
+        end();
+        client.onCompleted();
+      }
+    });
   }
 
   /** Ends the stream with a reason. The client opens another one. */
   void turnAway(RpcError why) {
-    serial.execute(
-        () -> {
-          if (!ended) {
-            end();
-            client.onError(served.context().refuse(why));
-          }
-        });
+    serial.execute(() -> {
+      if (!ended) {
+        end();
+        client.onError(served.context().refuse(why));
+      }
+    });
   }
 
   @Override
@@ -182,12 +179,11 @@ public final class TelemetrySession
     String nonce = UUID.randomUUID().toString();
     var reply = new CompletableFuture<TelemetryCommand>();
     replies.put(nonce, reply);
-    serial.execute(
-        () -> {
-          if (!ended && client.isReady()) {
-            send(command.apply(nonce).setStatus(Statuses.OK).build());
-          }
-        });
+    serial.execute(() -> {
+      if (!ended && client.isReady()) {
+        send(command.apply(nonce).setStatus(Statuses.OK).build());
+      }
+    });
     var silence =
         TelemetryCommand.newBuilder()
             .setStatus(Statuses.of(Code.PROXY_TIMEOUT, "the client did not reply"))
@@ -207,19 +203,18 @@ public final class TelemetrySession
    * Any user can claim a client id, but the right on the group of the settings has been checked.
    */
   void liteTopicTaken(String group, String liteTopic) {
-    serial.execute(
-        () -> {
-          if (!ended
-              && client.isReady()
-              && answers.groupNames(published.getSubscription(), caller).contains(group)) {
-            send(
-                TelemetryCommand.newBuilder()
-                    .setStatus(Statuses.OK)
-                    .setNotifyUnsubscribeLiteCommand(
-                        NotifyUnsubscribeLiteCommand.newBuilder().setLiteTopic(liteTopic))
-                    .build());
-          }
-        });
+    serial.execute(() -> {
+      if (!ended
+          && client.isReady()
+          && answers.groupNames(published.getSubscription(), caller).contains(group)) {
+        send(
+            TelemetryCommand.newBuilder()
+                .setStatus(Statuses.OK)
+                .setNotifyUnsubscribeLiteCommand(
+                    NotifyUnsubscribeLiteCommand.newBuilder().setLiteTopic(liteTopic))
+                .build());
+      }
+    });
   }
 
   @Override
@@ -402,19 +397,18 @@ public final class TelemetrySession
    */
   CompletableFuture<Boolean> sendCheck(TransactionCheck check) {
     var received = new CompletableFuture<Boolean>();
-    serial.execute(
-        () -> {
-          boolean sent = false;
-          try {
-            sent = !ended && client.isReady() && write(check);
-          } finally {
-            if (sent && connection.isPresent()) {
-              connection.get().confirm(received::complete);
-            } else {
-              received.complete(sent);
-            }
-          }
-        });
+    serial.execute(() -> {
+      boolean sent = false;
+      try {
+        sent = !ended && client.isReady() && write(check);
+      } finally {
+        if (sent && connection.isPresent()) {
+          connection.get().confirm(received::complete);
+        } else {
+          received.complete(sent);
+        }
+      }
+    });
     return received;
   }
 

@@ -103,15 +103,14 @@ final class TopicLookup {
             context.leaderWait().toMillis(),
             point ->
                 context.call(
-                    callContext.wrap(
-                        () -> {
-                          if (point instanceof ReadPoint.NotReached notReached) {
-                            missing.accept(Statuses.of(RpcError.noLeader(notReached.message())));
-                            return;
-                          }
-                          completeNanos.accumulateAndGet(askedNanos, TopicLookup::later);
-                          choose(topic, scopes, found, missing);
-                        }),
+                    callContext.wrap(() -> {
+                      if (point instanceof ReadPoint.NotReached notReached) {
+                        missing.accept(Statuses.of(RpcError.noLeader(notReached.message())));
+                        return;
+                      }
+                      completeNanos.accumulateAndGet(askedNanos, TopicLookup::later);
+                      choose(topic, scopes, found, missing);
+                    }),
                     full -> missing.accept(Statuses.of(full))));
   }
 

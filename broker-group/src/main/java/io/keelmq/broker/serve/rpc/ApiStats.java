@@ -145,12 +145,11 @@ public final class ApiStats {
         "answers other than OK since the start, by code",
         callback ->
             refused()
-                .forEach(
-                    (code, count) -> {
-                      if (count > 0) {
-                        callback.call(count, code.name());
-                      }
-                    }),
+                .forEach((code, count) -> {
+                  if (count > 0) {
+                    callback.call(count, code.name());
+                  }
+                }),
         "code");
   }
 

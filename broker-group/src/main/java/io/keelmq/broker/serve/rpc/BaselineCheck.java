@@ -57,9 +57,8 @@ public final class BaselineCheck {
     if (guard.isEmpty() || isCheckedInLog()) {
       return proposal.apply(guarded(change));
     }
-    return context.atReadPoint(
-        done ->
-            refusal().map(AtLeader::<R>refusing).orElseGet(() -> proposal.apply(change)).run(done));
+    return context.atReadPoint(done ->
+        refusal().map(AtLeader::<R>refusing).orElseGet(() -> proposal.apply(change)).run(done));
   }
 
   private boolean isCheckedInLog() {

@@ -103,14 +103,13 @@ public final class ClientLimits {
             consumers,
             readers,
             sends)
-        .map(
-            limit ->
-                LimitUse.newBuilder()
-                    .setName(limit.name)
-                    .setUsed(limit.used())
-                    .setLimit(limit.most)
-                    .setOfBroker(true)
-                    .build())
+        .map(limit ->
+            LimitUse.newBuilder()
+                .setName(limit.name)
+                .setUsed(limit.used())
+                .setLimit(limit.most)
+                .setOfBroker(true)
+                .build())
         .toList();
   }
 }

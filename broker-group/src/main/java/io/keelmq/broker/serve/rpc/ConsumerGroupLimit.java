@@ -62,9 +62,8 @@ public record ConsumerGroupLimit(BrokerGroups groups) {
   }
 
   private static CompletableFuture<Boolean> mayExist(CompletableFuture<?> description) {
-    return description.handle(
-        (found, failure) ->
-            failure == null
-                || StatusDetails.fromThrowable(failure).getCode() != Code.CONSUMER_GROUP_NOT_FOUND);
+    return description.handle((found, failure) ->
+        failure == null
+            || StatusDetails.fromThrowable(failure).getCode() != Code.CONSUMER_GROUP_NOT_FOUND);
   }
 }

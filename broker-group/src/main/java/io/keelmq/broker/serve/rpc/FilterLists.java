@@ -21,11 +21,9 @@ public final class FilterLists {
 
   public static List<FilterText> decode(StoredFilters list) {
     return list.getFiltersList().stream()
-        .map(
-            each ->
-                new FilterText(
-                    each.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG,
-                    each.getExpression()))
+        .map(each ->
+            new FilterText(
+                each.getSql() ? FilterText.Kind.SQL : FilterText.Kind.TAG, each.getExpression()))
         .toList();
   }
 }

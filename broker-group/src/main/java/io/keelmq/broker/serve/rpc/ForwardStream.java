@@ -228,7 +228,7 @@ final class ForwardStream {
     /** Returns false if this broker is shutting down. */
     private boolean checkLater() {
       try {
-        var unused = context.timer().schedule(this::check, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        var _ = context.timer().schedule(this::check, CHECK_MILLIS, TimeUnit.MILLISECONDS);
         return true;
       } catch (RejectedExecutionException e) {
         return false;

@@ -36,14 +36,11 @@ public record ForwardedMethod<Q extends MessageLite, R extends MessageLite>(
 
   static <R extends MessageLite> ForwardedAnswer encode(long id, Answer<R> answer) {
     var encoded = ForwardedAnswer.newBuilder().setId(id);
-    if (answer instanceof Answer.Final<R> done) {
-      encoded.setResponse(done.response().toByteString());
-    } else if (answer instanceof Answer.Refused<R> refused) {
-      encoded.setRefused(detail(refused.why()));
-    } else if (answer instanceof Answer.NotDone<R> notDone) {
-      encoded.setNotDone(detail(notDone.why()));
-    } else {
-      encoded.setUnclear(((Answer.Unclear<R>) answer).why());
+    switch (answer) {
+      case Answer.Final<R> done -> encoded.setResponse(done.response().toByteString());
+      case Answer.Refused<R> refused -> encoded.setRefused(detail(refused.why()));
+      case Answer.NotDone<R> notDone -> encoded.setNotDone(detail(notDone.why()));
+      case Answer.Unclear<R> unclear -> encoded.setUnclear(unclear.why());
     }
     return encoded.build();
   }

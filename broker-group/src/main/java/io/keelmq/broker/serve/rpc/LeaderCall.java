@@ -58,14 +58,13 @@ public final class LeaderCall<Q, R> {
 
     /** The same error for a call with another response. Only for answers without a response. */
     default <S> Answer<S> error() {
-      if (this instanceof Refused<R> refused) {
-        return new Refused<>(refused.why());
-      } else if (this instanceof NotDone<R> notDone) {
-        return new NotDone<>(notDone.why());
-      } else if (this instanceof Unclear<R> unclear) {
-        return new Unclear<>(unclear.why());
-      }
-      throw new IllegalStateException("a response instead of an error: " + this);
+      return switch (this) {
+        case Refused<R>(var why) -> new Refused<>(why);
+        case NotDone<R>(var why) -> new NotDone<>(why);
+        case Unclear<R>(var why) -> new Unclear<>(why);
+        case Final<R> _ ->
+            throw new IllegalStateException("a response instead of an error: " + this);
+      };
     }
   }
 
@@ -90,14 +89,13 @@ public final class LeaderCall<Q, R> {
     /** Continues with the response of this call. Any other answer ends the whole call. */
     default <S> AtLeader<S> then(Function<R, AtLeader<S>> next) {
       return done ->
-          run(
-              answer -> {
-                if (answer instanceof Answer.Final<R> first) {
-                  next.apply(first.response()).run(done);
-                } else {
-                  done.accept(answer.error());
-                }
-              });
+          run(answer -> {
+            if (answer instanceof Answer.Final<R> first) {
+              next.apply(first.response()).run(done);
+            } else {
+              done.accept(answer.error());
+            }
+          });
     }
 
     /** Converts the response of this call. */

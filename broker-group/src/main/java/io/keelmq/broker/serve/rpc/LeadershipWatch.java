@@ -91,12 +91,11 @@ public final class LeadershipWatch implements Peers.Leader {
   /** Runs only while {@link #notifying} is set, so that at most one notification is queued. */
   private void notifyListeners() {
     try {
-      calls.execute(
-          () -> {
-            // Cleared first: a change during this run starts a second run.
-            notifying.set(false);
-            runWatchers();
-          });
+      calls.execute(() -> {
+        // Cleared first: a change during this run starts a second run.
+        notifying.set(false);
+        runWatchers();
+      });
     } catch (RejectedExecutionException e) {
       notifyLater();
     }

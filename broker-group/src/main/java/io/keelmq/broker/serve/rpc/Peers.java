@@ -166,11 +166,10 @@ public final class Peers {
    * Supplies the answer of a broker whose version lacks the method, so that nothing waits for it.
    */
   public static <R> CompletableFuture<R> orIfTooOld(CompletableFuture<R> answer, R instead) {
-    return answer.exceptionallyCompose(
-        failure ->
-            Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
-                ? CompletableFuture.completedFuture(instead)
-                : answer);
+    return answer.exceptionallyCompose(failure ->
+        Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
+            ? CompletableFuture.completedFuture(instead)
+            : answer);
   }
 
   /**
@@ -198,12 +197,11 @@ public final class Peers {
       long limitMillis) {
     var answer = new Answer<R>();
     Context.CancellableContext own = Context.ROOT.withCancellation();
-    answer.whenComplete(
-        (response, failure) -> {
-          if (answer.isCancelled()) {
-            own.cancel(failure);
-          }
-        });
+    answer.whenComplete((response, failure) -> {
+      if (answer.isCancelled()) {
+        own.cancel(failure);
+      }
+    });
     Runnable ended =
         () -> {
           if (!answer.isDone()) {
@@ -213,12 +211,11 @@ public final class Peers {
         };
     CallOptions options = CallOptions.DEFAULT.withDeadline(deadlines.apply(limitMillis));
     try {
-      own.run(
-          () ->
-              ClientCalls.asyncUnaryCall(
-                  naming(group, connection.get()).newCall(method, options),
-                  request,
-                  Observers.of(answer::complete, answer::completeExceptionally, ended)));
+      own.run(() ->
+          ClientCalls.asyncUnaryCall(
+              naming(group, connection.get()).newCall(method, options),
+              request,
+              Observers.of(answer::complete, answer::completeExceptionally, ended)));
     } catch (RuntimeException stoppingOrBadAddress) {
       answer.completeExceptionally(
           Status.UNAVAILABLE

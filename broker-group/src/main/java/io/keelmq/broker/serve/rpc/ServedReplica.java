@@ -80,16 +80,15 @@ public final class ServedReplica implements Replica {
   @Override
   public void onApplied(Consumer<List<Effect>> listener) {
     var isNotified = new AtomicBoolean();
-    replica.onApplied(
-        effects -> {
-          listener.accept(effects);
-          if (!isNotified.get() && !effects.isEmpty() && hasLevel()) {
-            isNotified.set(true);
-            if (replica.leadership().isLeader()) {
-              listener.accept(List.of());
-            }
-          }
-        });
+    replica.onApplied(effects -> {
+      listener.accept(effects);
+      if (!isNotified.get() && !effects.isEmpty() && hasLevel()) {
+        isNotified.set(true);
+        if (replica.leadership().isLeader()) {
+          listener.accept(List.of());
+        }
+      }
+    });
   }
 
   private boolean hasLevel() {

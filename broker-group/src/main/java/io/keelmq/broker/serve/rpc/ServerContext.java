@@ -229,11 +229,10 @@ public record ServerContext(
   /** Proposes a command whose reply is {@link Reply.Done}, and then makes the response. */
   public <R> AtLeader<R> change(Origin origin, LogCommand command, Supplier<R> response) {
     return propose(origin, command)
-        .map(
-            reply ->
-                reply instanceof Reply.Done
-                    ? new Answer.Final<>(response.get())
-                    : new Answer.Refused<>(ReplyMapper.unexpected(reply)));
+        .map(reply ->
+            reply instanceof Reply.Done
+                ? new Answer.Final<>(response.get())
+                : new Answer.Refused<>(ReplyMapper.unexpected(reply)));
   }
 
   /** The same for a command that needs no origin. */

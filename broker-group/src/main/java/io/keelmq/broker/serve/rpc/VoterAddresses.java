@@ -34,10 +34,9 @@ public final class VoterAddresses {
     // are valid.
     control.status().plan().stream()
         .flatMap(plan -> plan.members().stream())
-        .forEach(
-            member ->
-                parse(member.clientAddress())
-                    .ifPresent(address -> addresses.put(member.node(), address)));
+        .forEach(member ->
+            parse(member.clientAddress())
+                .ifPresent(address -> addresses.put(member.node(), address)));
     return addresses;
   }
 

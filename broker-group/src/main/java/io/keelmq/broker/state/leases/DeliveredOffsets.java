@@ -51,17 +51,16 @@ final class DeliveredOffsets {
 
   /** Stores the deliveries of this command. */
   void store() {
-    added.forEach(
-        (hash, offset) -> {
-          long before = stored(hash);
-          if (offset > before) {
-            if (before != NONE) {
-              tables.delete(Table.LEASES, byOffset(before));
-            }
-            tables.put(Table.LEASES, byHash(hash), Rows.int64(offset));
-            tables.put(Table.LEASES, byOffset(offset), Rows.int64(hash));
-          }
-        });
+    added.forEach((hash, offset) -> {
+      long before = stored(hash);
+      if (offset > before) {
+        if (before != NONE) {
+          tables.delete(Table.LEASES, byOffset(before));
+        }
+        tables.put(Table.LEASES, byHash(hash), Rows.int64(offset));
+        tables.put(Table.LEASES, byOffset(offset), Rows.int64(hash));
+      }
+    });
   }
 
   /** Deletes some of the rows that no unclaimed message needs. Returns true when none are left. */

@@ -49,13 +49,12 @@ final class ExpiredMessages {
     tables
         .get(Table.LEASES, LiteKeys.expired(topicId))
         .map(RowReader::new)
-        .ifPresent(
-            row -> {
-              nameId = row.varint();
-              nextNumber = row.varint();
-              endNumber = row.varint();
-              uncheckedOffset = row.int64();
-            });
+        .ifPresent(row -> {
+          nameId = row.varint();
+          nextNumber = row.varint();
+          endNumber = row.varint();
+          uncheckedOffset = row.int64();
+        });
   }
 
   /** Call it only when {@link #deleteNext} has nothing to do. */

@@ -104,13 +104,12 @@ public final class FinishedLetters {
         return ConsumerGroups.notFound(command.getConsumerGroup());
       }
       var letters = new ArrayList<Redeliveries.Letter>();
-      open.forEach(
-          offset ->
-              letters.add(
-                  new Redeliveries.Letter(
-                      offset,
-                      Queues.runAt(tables, topic.id(), queue, offset).orElseThrow(),
-                      hashes.get(offset))));
+      open.forEach(offset ->
+          letters.add(
+              new Redeliveries.Letter(
+                  offset,
+                  Queues.runAt(tables, topic.id(), queue, offset).orElseThrow(),
+                  hashes.get(offset))));
       Optional<Outcome> refusal = redeliveries.check(group.get(), letters);
       if (refusal.isPresent()) {
         return refusal.get();

@@ -95,10 +95,8 @@ public final class Grants {
         ConsumerGroups.checkLeases(
                 topic.get(), command.getConsumerGroup(), group, command.getQueue())
             // A reset or a conversion subscribes a group without this check.
-            .or(
-                () ->
-                    ConsumerGroups.checkLostBinding(
-                        tables, topic.get(), command.getConsumerGroup()))
+            .or(() ->
+                ConsumerGroups.checkLostBinding(tables, topic.get(), command.getConsumerGroup()))
             .or(() -> check(topic.get(), command));
     if (wrong.isPresent()) {
       return wrong.get();
@@ -112,16 +110,15 @@ public final class Grants {
     var granted = new ArrayList<Reply.Lease>();
     step.open(topic.get(), group.get(), command.getQueue())
         .filter(queue -> queue.generation() == command.getGeneration() && !group.get().paused())
-        .ifPresent(
-            queue ->
-                grant(
-                    new Granting(
-                        command,
-                        queue,
-                        entry.timeMillis() + command.getInvisibleMillis(),
-                        granted,
-                        hasFilters,
-                        maySkip)));
+        .ifPresent(queue ->
+            grant(
+                new Granting(
+                    command,
+                    queue,
+                    entry.timeMillis() + command.getInvisibleMillis(),
+                    granted,
+                    hasFilters,
+                    maySkip)));
     return new Outcome(new Reply.Leased(granted), step.end());
   }
 
@@ -396,9 +393,8 @@ public final class Grants {
     if (taken.isEmpty()) {
       Optional<Waits> waits =
           grant.getWaitsList().stream()
-              .filter(
-                  one ->
-                      one.getMessageGroupHash() == batch.hash() && !one.getFiltersList().isEmpty())
+              .filter(one ->
+                  one.getMessageGroupHash() == batch.hash() && !one.getFiltersList().isEmpty())
               .filter(one -> OffsetSet.of(one.getOffsets()).contains(left.first()))
               .findFirst();
       if (waits.isPresent()) {

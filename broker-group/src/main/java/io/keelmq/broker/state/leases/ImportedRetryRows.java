@@ -97,19 +97,17 @@ public final class ImportedRetryRows {
     putCount(tables, at, left);
     ConsumerGroups.find(tables, at.groupId())
         .filter(group -> Subscriptions.hasPosition(tables, at.groupId(), at.topicId()))
-        .ifPresent(
-            group -> {
-              var offsets = OffsetSet.of(retries.stream().mapToLong(Retry::getOffset).toArray());
-              // The messages from the group's position on count as unread.
-              long position = MissedMessages.position(tables, at, group);
-              var missed = new MissedMessages(tables);
-              missed.deleted(at, offsets.between(0, position), nowMillis);
-              long firstOffset = Queues.find(tables, at.topicId(), at.queue()).firstOffset();
-              OffsetSet expired =
-                  new LiteIndex(tables, at.topicId())
-                      .expired(offsets.between(firstOffset, position));
-              missed.skipped(at, Missed.Cause.EXPIRY, expired, nowMillis);
-            });
+        .ifPresent(group -> {
+          var offsets = OffsetSet.of(retries.stream().mapToLong(Retry::getOffset).toArray());
+          // The messages from the group's position on count as unread.
+          long position = MissedMessages.position(tables, at, group);
+          var missed = new MissedMessages(tables);
+          missed.deleted(at, offsets.between(0, position), nowMillis);
+          long firstOffset = Queues.find(tables, at.topicId(), at.queue()).firstOffset();
+          OffsetSet expired =
+              new LiteIndex(tables, at.topicId()).expired(offsets.between(firstOffset, position));
+          missed.skipped(at, Missed.Cause.EXPIRY, expired, nowMillis);
+        });
     return left;
   }
 

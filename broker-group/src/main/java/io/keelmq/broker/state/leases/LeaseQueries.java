@@ -163,9 +163,8 @@ public final class LeaseQueries {
 
   public static boolean isHeld(TableReads tables, Subscription at, long hash) {
     return Subscriptions.cursor(tables, at)
-        .flatMap(
-            cursor ->
-                tables.get(Table.LEASES, LeaseKeys.messageGroup(at, cursor.generation(), hash)))
+        .flatMap(cursor ->
+            tables.get(Table.LEASES, LeaseKeys.messageGroup(at, cursor.generation(), hash)))
         .isPresent();
   }
 

@@ -196,16 +196,15 @@ public final class LeaseStep {
   /** Writes the remaining changes and returns the resulting effects. */
   public List<Effect> end() {
     for (Optional<QueueLeases> queue : opened.values()) {
-      queue.ifPresent(
-          leases -> {
-            leases.end();
-            if (leases.hasMore()) {
-              var at = leases.at();
-              effects.add(
-                  new Effect.QueueReady(
-                      at.groupId(), at.topicId(), at.queue(), leases.madeReadyFrom()));
-            }
-          });
+      queue.ifPresent(leases -> {
+        leases.end();
+        if (leases.hasMore()) {
+          var at = leases.at();
+          effects.add(
+              new Effect.QueueReady(
+                  at.groupId(), at.topicId(), at.queue(), leases.madeReadyFrom()));
+        }
+      });
     }
     if (dueMillis != Long.MAX_VALUE) {
       effects.add(new Effect.DueAt(dueMillis));

@@ -36,10 +36,9 @@ public final class LiteGroups {
         new RowReader(tables.get(Table.LEASES, LiteKeys.groups(topic.id())).orElse(new byte[0]));
     while (row.hasMore()) {
       ConsumerGroups.find(tables, row.int64())
-          .filter(
-              group ->
-                  group.settings().selectsNames(topic)
-                      && Subscriptions.exists(tables, group.id(), topic.id()))
+          .filter(group ->
+              group.settings().selectsNames(topic)
+                  && Subscriptions.exists(tables, group.id(), topic.id()))
           .ifPresent(group -> ids.add(group.id()));
     }
     return ids;
@@ -59,9 +58,8 @@ public final class LiteGroups {
             .lite()
             .flatMap(binding -> Topics.find(tables, binding.topic()))
             .filter(group.settings()::selectsNames)
-            .filter(
-                topic ->
-                    needsCounts(tables, topic, group.id()) && hasRoom(tables, topic, group.id()));
+            .filter(topic ->
+                needsCounts(tables, topic, group.id()) && hasRoom(tables, topic, group.id()));
     found.ifPresent(topic -> add(tables, topic, group.id()));
     return found;
   }

@@ -56,10 +56,9 @@ public final class LiteProgress {
     return tables
         .get(Table.LEASES, LiteKeys.index(at.topicId()))
         .flatMap(row -> Topics.find(tables, at.topicId()))
-        .flatMap(
-            topic ->
-                ConsumerGroups.find(tables, at.groupId())
-                    .filter(group -> group.settings().selectsNames(topic)))
+        .flatMap(topic ->
+            ConsumerGroups.find(tables, at.groupId())
+                .filter(group -> group.settings().selectsNames(topic)))
         .map(group -> of(tables, at));
   }
 
@@ -137,25 +136,22 @@ public final class LiteProgress {
   /** The offsets that the group has yet to settle. It reads a few rows for each. */
   OffsetSet outstanding(OffsetSet wanted) {
     var found = new OffsetSet.Builder();
-    wanted.forEach(
-        offset -> {
-          if (isOutstanding(offset)) {
-            found.add(offset, offset + 1);
-          }
-        });
+    wanted.forEach(offset -> {
+      if (isOutstanding(offset)) {
+        found.add(offset, offset + 1);
+      }
+    });
     return found.build();
   }
 
   boolean isOutstanding(long offset) {
     return index
         .entry(offset)
-        .flatMap(
-            entry ->
-                index
-                    .name(entry.nameId())
-                    .filter(
-                        name ->
-                            entry.number() >= position(name) || unsettled(name).contains(offset)))
+        .flatMap(entry ->
+            index
+                .name(entry.nameId())
+                .filter(
+                    name -> entry.number() >= position(name) || unsettled(name).contains(offset)))
         .isPresent();
   }
 

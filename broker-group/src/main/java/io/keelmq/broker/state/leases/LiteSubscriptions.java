@@ -206,16 +206,15 @@ public final class LiteSubscriptions {
           seek(positions, name, FIRST);
         }
       }
-      added.forEach(
-          (name, others) -> {
-            if (binding.exclusive() && !others.isEmpty()) {
-              takeOver(step, positions, name, others);
-            }
-            tables.put(Table.LEASES, LiteKeys.subscriber(at, name, clientId), new byte[0]);
-            tables.put(Table.LEASES, LiteKeys.subscribedName(at, clientId, name), new byte[0]);
-            seek(positions, name, command.getStart());
-            step.add(new Effect.LiteNameReady(group.id(), topic.id(), name));
-          });
+      added.forEach((name, others) -> {
+        if (binding.exclusive() && !others.isEmpty()) {
+          takeOver(step, positions, name, others);
+        }
+        tables.put(Table.LEASES, LiteKeys.subscriber(at, name, clientId), new byte[0]);
+        tables.put(Table.LEASES, LiteKeys.subscribedName(at, clientId, name), new byte[0]);
+        seek(positions, name, command.getStart());
+        step.add(new Effect.LiteNameReady(group.id(), topic.id(), name));
+      });
       counters.add(Counters.LITE_SUBSCRIPTIONS, added.size());
       // Rounded up, so that many clients share a deadline.
       long silentMillis = step.nowMillis() + Limits.LITE_CLIENT_MILLIS;

@@ -97,11 +97,10 @@ final class MessageGroups {
     queue
         .find(lock.get().holder())
         .filter(holder -> holder.offsets().last() > offsets.first())
-        .ifPresent(
-            holder -> {
-              insert(hash, holder.offsets());
-              queue.take(holder, holder.offsets());
-            });
+        .ifPresent(holder -> {
+          insert(hash, holder.offsets());
+          queue.take(holder, holder.offsets());
+        });
   }
 
   /** Unlocks a message group. Called when all messages of the batch that locked it are settled. */

@@ -90,9 +90,8 @@ public final class Redeliveries {
       return letters.stream()
           .flatMap(letter -> index.nameAt(letter.sourceOffset()).stream())
           .distinct()
-          .anyMatch(
-              name ->
-                  lite.get().unsettled(name).size() + letters.size() > Limits.MAX_GRANT_MESSAGES);
+          .anyMatch(name ->
+              lite.get().unsettled(name).size() + letters.size() > Limits.MAX_GRANT_MESSAGES);
     }
     return Subscriptions.cursor(tables, at).filter(Redeliveries::isFull).isPresent();
   }

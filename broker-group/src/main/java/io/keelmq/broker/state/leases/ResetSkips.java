@@ -55,15 +55,14 @@ public final class ResetSkips {
     // If a queue is named twice, its last target holds.
     var byQueue = new TreeMap<Integer, Long>();
     targets.forEach(target -> byQueue.put(target.getQueue(), target.getOffset()));
-    byQueue.forEach(
-        (queue, target) -> {
-          var at = new Subscription(topic.id(), group.id(), queue);
-          if (group.settings().selectsNames(topic)) {
-            countInNames(at, target);
-          } else {
-            countInQueue(at, MissedMessages.position(tables, at, group), target);
-          }
-        });
+    byQueue.forEach((queue, target) -> {
+      var at = new Subscription(topic.id(), group.id(), queue);
+      if (group.settings().selectsNames(topic)) {
+        countInNames(at, target);
+      } else {
+        countInQueue(at, MissedMessages.position(tables, at, group), target);
+      }
+    });
   }
 
   private void countInQueue(Subscription at, long position, long target) {

@@ -129,14 +129,13 @@ final class WaitingMessages {
 
   /** Writes the counts that may have changed. */
   void end() {
-    counts.forEach(
-        (wanted, count) -> {
-          if (count.messages() > 0) {
-            tables.put(Table.LEASES, key(wanted), LeaseRows.waitingCount(count));
-          } else {
-            tables.delete(Table.LEASES, key(wanted));
-          }
-        });
+    counts.forEach((wanted, count) -> {
+      if (count.messages() > 0) {
+        tables.put(Table.LEASES, key(wanted), LeaseRows.waitingCount(count));
+      } else {
+        tables.delete(Table.LEASES, key(wanted));
+      }
+    });
     counts.clear();
   }
 

@@ -499,9 +499,8 @@ public final class BrokerState {
     var effects = new ArrayList<>(outcome.effects());
     changed
         .filter(Topic::isLite)
-        .forEach(
-            topic ->
-                effects.add(deadlines.add(Deadline.ofLiteSweep(entry.timeMillis(), topic.id()))));
+        .forEach(topic ->
+            effects.add(deadlines.add(Deadline.ofLiteSweep(entry.timeMillis(), topic.id()))));
     return new Outcome(outcome.reply(), effects);
   }
 
@@ -566,13 +565,12 @@ public final class BrokerState {
           case QUEUE_RETENTION -> {
             Optional<Topic> found = Topics.find(tables, deadline.id());
             found
-                .flatMap(
-                    topic ->
-                        queues.trim(
-                            entry,
-                            topic,
-                            deadline.queue(),
-                            KeptMessages.sweep(tables, topic.id(), deadline.queue())))
+                .flatMap(topic ->
+                    queues.trim(
+                        entry,
+                        topic,
+                        deadline.queue(),
+                        KeptMessages.sweep(tables, topic.id(), deadline.queue())))
                 .ifPresent(deadlines::add);
             found
                 .filter(Topic::isLite)

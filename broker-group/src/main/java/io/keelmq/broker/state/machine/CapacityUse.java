@@ -53,13 +53,12 @@ public record CapacityUse(long used, String topic) {
   private static CapacityUse fullestTopic(TableReads tables) {
     return rows(tables, Table.DEADLINES, Keys.timerLine(0))
         .max(Comparator.comparingLong(line -> Timers.count(line)))
-        .map(
-            line ->
-                new CapacityUse(
-                    Timers.count(line),
-                    Topics.find(tables, new RowReader(line.key()).skip(1).int64())
-                        .map(Topic::name)
-                        .orElse("")))
+        .map(line ->
+            new CapacityUse(
+                Timers.count(line),
+                Topics.find(tables, new RowReader(line.key()).skip(1).int64())
+                    .map(Topic::name)
+                    .orElse("")))
         .orElse(new CapacityUse(0));
   }
 
@@ -73,8 +72,7 @@ public record CapacityUse(long used, String topic) {
     return Stream.iterate(
             tables.range(table, fromKey, toKey, PAGE_ROWS),
             page -> !page.isEmpty(),
-            page ->
-                tables.range(table, Keys.after(page.get(page.size() - 1).key()), toKey, PAGE_ROWS))
+            page -> tables.range(table, Keys.after(page.getLast().key()), toKey, PAGE_ROWS))
         .flatMap(List::stream);
   }
 }

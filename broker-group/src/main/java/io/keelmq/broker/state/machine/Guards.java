@@ -21,16 +21,14 @@ final class Guards {
     return Topics.find(tables, guard.getTopic())
         .filter(topic -> topic.id() >= guard.getNextId())
         .map(topic -> "topic " + guard.getTopic())
-        .or(
-            () ->
-                ConsumerGroups.find(tables, guard.getConsumerGroup())
-                    .filter(group -> group.id() >= guard.getNextId())
-                    .map(group -> "consumer group " + guard.getConsumerGroup()))
-        .map(
-            subject ->
-                new Reply.Rejected(
-                    Rejection.NEWER_THAN_PREVIEW,
-                    subject
-                        + " is not the one of the preview: it was created since, or its broker group did not answer then. Look at it again"));
+        .or(() ->
+            ConsumerGroups.find(tables, guard.getConsumerGroup())
+                .filter(group -> group.id() >= guard.getNextId())
+                .map(group -> "consumer group " + guard.getConsumerGroup()))
+        .map(subject ->
+            new Reply.Rejected(
+                Rejection.NEWER_THAN_PREVIEW,
+                subject
+                    + " is not the one of the preview: it was created since, or its broker group did not answer then. Look at it again"));
   }
 }

@@ -60,16 +60,14 @@ public final class LiteView {
   public Optional<Name> name(String name) {
     return index
         .name(name)
-        .flatMap(
-            row ->
-                index
-                    .entry(index.offset(row, row.end() - 1))
-                    .map(
-                        last ->
-                            new Name(
-                                row.first(),
-                                row.end(),
-                                TimelineRow.read(tables).clockMillis(last.timeMillis()))));
+        .flatMap(row ->
+            index
+                .entry(index.offset(row, row.end() - 1))
+                .map(last ->
+                    new Name(
+                        row.first(),
+                        row.end(),
+                        TimelineRow.read(tables).clockMillis(last.timeMillis()))));
   }
 
   /** The number of a message within its name; -1 if retention has deleted its rows. */
@@ -125,17 +123,15 @@ public final class LiteView {
     LiteProgress progress = progress(groupId);
     return index
         .name(name)
-        .map(
-            row ->
-                new Standing(
-                    progress.committed(row),
-                    Math.max(0, row.end() - progress.position(row))
-                        + progress.unsettled(row).size(),
-                    progress
-                        .holder(row)
-                        .filter(batch -> !batch.isReady())
-                        .map(LeaseBatch::clientId)
-                        .orElse("")));
+        .map(row ->
+            new Standing(
+                progress.committed(row),
+                Math.max(0, row.end() - progress.position(row)) + progress.unsettled(row).size(),
+                progress
+                    .holder(row)
+                    .filter(batch -> !batch.isReady())
+                    .map(LeaseBatch::clientId)
+                    .orElse("")));
   }
 
   LiteProgress progress(long groupId) {

@@ -319,11 +319,10 @@ public final class Members {
         .underWay()
         .map(Members::refused)
         .or(() -> obstacleToLeaving(node))
-        .orElseGet(
-            () -> {
-              put(found.get().withStaysLearner(true));
-              return changed();
-            });
+        .orElseGet(() -> {
+          put(found.get().withStaysLearner(true));
+          return changed();
+        });
   }
 
   /** Why a node cannot give up its vote. */
@@ -332,12 +331,10 @@ public final class Members {
     boolean hasOtherVoter =
         memberRecords.stream().anyMatch(other -> other.voting() != 0 && !other.node().equals(node));
     return otherUnderWay(memberRecords, node)
-        .or(
-            () ->
-                hasOtherVoter
-                    ? Optional.empty()
-                    : Optional.of(
-                        refused(node + " is the only voter: a group cannot be without one")));
+        .or(() ->
+            hasOtherVoter
+                ? Optional.empty()
+                : Optional.of(refused(node + " is the only voter: a group cannot be without one")));
   }
 
   private Outcome retire(String node) {
@@ -394,12 +391,11 @@ public final class Members {
         .filter(memberRecord -> !memberRecord.node().equals(node))
         .flatMap(memberRecord -> memberRecord.underWay().stream())
         .findFirst()
-        .map(
-            what ->
-                refused(
-                    "another change of members is under way: "
-                        + what
-                        + "; wait for it, or remove that node"));
+        .map(what ->
+            refused(
+                "another change of members is under way: "
+                    + what
+                    + "; wait for it, or remove that node"));
   }
 
   private static Outcome noMember(String node) {

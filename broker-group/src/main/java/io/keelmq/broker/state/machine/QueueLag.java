@@ -79,15 +79,14 @@ public final class QueueLag {
             ? Optional.of(state.lite(topic.id()).progress(group.id()).totals())
             : Optional.empty();
     this.cursor =
-        lite.map(
-                totals ->
-                    new Cursor(
-                        stored.generation(),
-                        totals.passed(),
-                        stored.batches(),
-                        stored.leased(),
-                        stored.ready(),
-                        stored.blocked()))
+        lite.map(totals ->
+                new Cursor(
+                    stored.generation(),
+                    totals.passed(),
+                    stored.batches(),
+                    stored.leased(),
+                    stored.ready(),
+                    stored.blocked()))
             .orElse(stored);
     this.bounds = state.bounds(topic.id(), progress.queue());
     Counts all = before(bounds.endOffset());
@@ -155,12 +154,9 @@ public final class QueueLag {
     var lags = new ArrayList<QueueLag>();
     progress.stream()
         .collect(Collectors.groupingBy(Progress::topicId, TreeMap::new, Collectors.toList()))
-        .forEach(
-            (topicId, rows) ->
-                // The rows of a deleted topic are removed later.
-                state
-                    .topic(topicId)
-                    .ifPresent(topic -> lags.addAll(of(state, group, topic, rows))));
+        .forEach((topicId, rows) ->
+            // The rows of a deleted topic are removed later.
+            state.topic(topicId).ifPresent(topic -> lags.addAll(of(state, group, topic, rows))));
     return lags;
   }
 

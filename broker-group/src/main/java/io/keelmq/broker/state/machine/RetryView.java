@@ -104,17 +104,15 @@ public final class RetryView {
     long partId = part.map(Topic::id).orElse(0L);
     return RetryIndex.entries(tables, Range.of(partId, topicId, queue, 0, Long.MAX_VALUE), 1)
         .stream()
-        .flatMap(
-            retry ->
-                Queues.runAt(tables, topicId, queue, retry.sourceOffset())
-                    .or(
-                        () ->
-                            retry
-                                .held()
-                                .flatMap(id -> HeldMessages.run(tables, partId, id))
-                                .map(HeldRun::run))
-                    .or(() -> Queues.runAt(tables, partId, retry.queue(), retry.offset()))
-                    .stream())
+        .flatMap(retry ->
+            Queues.runAt(tables, topicId, queue, retry.sourceOffset())
+                .or(() ->
+                    retry
+                        .held()
+                        .flatMap(id -> HeldMessages.run(tables, partId, id))
+                        .map(HeldRun::run))
+                .or(() -> Queues.runAt(tables, partId, retry.queue(), retry.offset()))
+                .stream())
         .mapToLong(this::storedMillis)
         .findFirst();
   }
@@ -130,10 +128,9 @@ public final class RetryView {
           .map(held -> standing(Stage.WAITING, held.run(), held.dueMillis()));
     }
     return stage(holder, entry)
-        .flatMap(
-            stage ->
-                Queues.runAt(tables, holder.id(), entry.queue(), entry.offset())
-                    .map(run -> standing(stage, run, storedMillis(run))));
+        .flatMap(stage ->
+            Queues.runAt(tables, holder.id(), entry.queue(), entry.offset())
+                .map(run -> standing(stage, run, storedMillis(run))));
   }
 
   private long storedMillis(StoredRun run) {

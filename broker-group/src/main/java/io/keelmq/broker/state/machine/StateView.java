@@ -434,10 +434,8 @@ public final class StateView {
   private List<Progress> progress(ConsumerGroup group, long topicId, long epoch) {
     if (group.kind() == ConsumptionKind.LEASE) {
       return topic(topicId).map(Topic::ownQueues).orElse(List.of()).stream()
-          .map(
-              queue ->
-                  new Progress(
-                      topicId, queue, epoch, lowestOutstanding(group.id(), topicId, queue)))
+          .map(queue ->
+              new Progress(topicId, queue, epoch, lowestOutstanding(group.id(), topicId, queue)))
           .toList();
     }
     return committedProgress(group, topicId, epoch);
@@ -518,19 +516,14 @@ public final class StateView {
   public OptionalLong committed(String consumerGroup, long topicId, int queue) {
     return consumerGroup(consumerGroup)
         .filter(group -> Subscriptions.hasPosition(tables, group.id(), topicId))
-        .flatMap(
-            group ->
-                tables
-                    .get(Table.CATALOG, Keys.committed(topicId, group.id(), queue))
-                    .map(row -> new RowReader(row).int64())
-                    .or(
-                        () ->
-                            Optional.of(0L)
-                                .filter(
-                                    start ->
-                                        queue
-                                            >= startQueues(group.id(), topicId)
-                                                .orElse(Integer.MAX_VALUE))))
+        .flatMap(group ->
+            tables
+                .get(Table.CATALOG, Keys.committed(topicId, group.id(), queue))
+                .map(row -> new RowReader(row).int64())
+                .or(() ->
+                    Optional.of(0L)
+                        .filter(start ->
+                            queue >= startQueues(group.id(), topicId).orElse(Integer.MAX_VALUE))))
         .map(OptionalLong::of)
         .orElse(OptionalLong.empty());
   }

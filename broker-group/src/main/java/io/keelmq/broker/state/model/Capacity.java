@@ -54,15 +54,9 @@ public enum Capacity {
     }
     return named
         .filter(it -> value < it.least || value > it.most)
-        .map(
-            it ->
-                String.format(
-                    Locale.ROOT,
-                    "limit %s of %d: expected %d to %d",
-                    label,
-                    value,
-                    it.least,
-                    it.most));
+        .map(it ->
+            String.format(
+                Locale.ROOT, "limit %s of %d: expected %d to %d", label, value, it.least, it.most));
   }
 
   /** The name that operators use. */

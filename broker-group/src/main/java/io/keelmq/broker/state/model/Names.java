@@ -75,10 +75,9 @@ public final class Names {
     return names.stream()
         .filter(name -> !isLiteName(name))
         .findFirst()
-        .map(
-            name ->
-                "\"%.80s\" is not a name for a lite topic: expected 1 to %s of letters, digits, _ and -"
-                    .formatted(name.replaceAll("[^ -~]", "?"), Limits.MAX_LITE_NAME));
+        .map(name ->
+            "\"%.80s\" is not a name for a lite topic: expected 1 to %s of letters, digits, _ and -"
+                .formatted(name.replaceAll("[^ -~]", "?"), Limits.MAX_LITE_NAME));
   }
 
   /** Printable ASCII, 1 to {@code maxLength} characters. */

@@ -190,7 +190,7 @@ public record Timeline(long version, long offsetMillis, boolean restored, List<S
 
   /** The log time that the last shift has reached; 0 without one. */
   public long reachedMillis() {
-    return shifts.isEmpty() ? 0 : shifts.get(shifts.size() - 1).toMillis();
+    return shifts.isEmpty() ? 0 : shifts.getLast().toMillis();
   }
 
   public Timeline afterRestore() {
@@ -272,20 +272,18 @@ public record Timeline(long version, long offsetMillis, boolean restored, List<S
 
   private void jump(List<Shift> shifts, long millis, long downSinceMillis, long nowMillis) {
     // The day of an earlier jump is one in which the group runs.
-    shifts.replaceAll(
-        shift ->
-            nowMillis < shift.countsMillis()
-                ? shift.countingFrom(shift.countsMillis() + millis)
-                : shift);
-    long earliest = shifts.isEmpty() ? 0 : shifts.get(shifts.size() - 1).sinceMillis();
+    shifts.replaceAll(shift ->
+        nowMillis < shift.countsMillis()
+            ? shift.countingFrom(shift.countsMillis() + millis)
+            : shift);
+    long earliest = shifts.isEmpty() ? 0 : shifts.getLast().sinceMillis();
     long since = Math.min(nowMillis, Math.max(downSinceMillis, earliest));
     long to = nowMillis + millis;
     // While the clocks disagree, a group follows one outage in several jumps.
     boolean continuesDoubted =
         shifts.stream()
-            .anyMatch(
-                shift ->
-                    downSinceMillis <= shift.sinceMillis() && nowMillis < shift.countsMillis());
+            .anyMatch(shift ->
+                downSinceMillis <= shift.sinceMillis() && nowMillis < shift.countsMillis());
     boolean doubted = restored || millis > LONG_JUMP_MILLIS || continuesDoubted;
     shifts.add(new Shift(since, to, millis, 0, doubted ? to + DOUBT_MILLIS : to));
   }

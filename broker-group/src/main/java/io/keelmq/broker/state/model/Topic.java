@@ -129,11 +129,10 @@ public record Topic(
     return spread
         .flatMap(known -> known.groupOf(queue))
         .map(group -> "queue " + queue + " of topic " + name + " is in broker group " + group)
-        .orElseGet(
-            () ->
-                isInCatalogue() && queue >= 0 && queue < queues
-                    ? "queue " + queue + " of topic " + name + " was removed with its broker group"
-                    : "topic " + name + " has queues 0 to " + (queues - 1) + ", not " + queue);
+        .orElseGet(() ->
+            isInCatalogue() && queue >= 0 && queue < queues
+                ? "queue " + queue + " of topic " + name + " was removed with its broker group"
+                : "topic " + name + " has queues 0 to " + (queues - 1) + ", not " + queue);
   }
 
   public Topic withRetentionMillis(long millis) {

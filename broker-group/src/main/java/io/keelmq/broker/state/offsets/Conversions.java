@@ -81,15 +81,14 @@ public final class Conversions {
     }
     List<Topic> topics = topics(tables, group);
     return checkSize(group, topics)
-        .or(
-            () ->
-                batches(tables, group, topics) <= Limits.MAX_BATCHES_PER_QUEUE
-                    ? Optional.empty()
-                    : Optional.of(
-                        subject
-                            + " has more than "
-                            + Limits.MAX_BATCHES_PER_QUEUE
-                            + " batches that are not settled: let its consumers settle them first"));
+        .or(() ->
+            batches(tables, group, topics) <= Limits.MAX_BATCHES_PER_QUEUE
+                ? Optional.empty()
+                : Optional.of(
+                    subject
+                        + " has more than "
+                        + Limits.MAX_BATCHES_PER_QUEUE
+                        + " batches that are not settled: let its consumers settle them first"));
   }
 
   private static boolean isNeeded(TableReads tables, Topic part) {
@@ -163,16 +162,14 @@ public final class Conversions {
       groups.put(entry, before.name(), before.id(), wanted);
     }
     ConsumerGroup after = ConsumerGroups.find(tables, before.id()).orElseThrow();
-    positions.forEach(
-        (topic, offsets) -> {
-          subscriptions.subscribe(topic, after);
-          if (after.kind() == ConsumptionKind.LEASE) {
-            effects.addAll(subscriptions.seek(entry, topic, after, offsets));
-          } else {
-            offsets.forEach(
-                to -> groups.putOffset(topic, after.id(), to.getQueue(), to.getOffset()));
-          }
-        });
+    positions.forEach((topic, offsets) -> {
+      subscriptions.subscribe(topic, after);
+      if (after.kind() == ConsumptionKind.LEASE) {
+        effects.addAll(subscriptions.seek(entry, topic, after, offsets));
+      } else {
+        offsets.forEach(to -> groups.putOffset(topic, after.id(), to.getQueue(), to.getOffset()));
+      }
+    });
     return new Outcome(new Reply.Done(), effects);
   }
 

@@ -116,12 +116,11 @@ public record ImportedRetries(
     return command.getRetriesList().stream()
         .filter(retry -> !isRetained(at, retry))
         .findFirst()
-        .map(
-            retry ->
-                Outcome.rejected(
-                    Rejection.OFFSET_OUT_OF_RANGE,
-                    "queue %s of topic %s has no message at offset %s"
-                        .formatted(at.queue(), command.getTopic(), retry.getOffset())));
+        .map(retry ->
+            Outcome.rejected(
+                Rejection.OFFSET_OUT_OF_RANGE,
+                "queue %s of topic %s has no message at offset %s"
+                    .formatted(at.queue(), command.getTopic(), retry.getOffset())));
   }
 
   private Optional<Outcome> checkCapacity(Subscription at, List<Retry> retries) {
@@ -178,9 +177,8 @@ public record ImportedRetries(
         ? !Redeliveries.isFull(Subscriptions.cursor(tables, at).orElseThrow())
         : retryTopics
             .checkOpen(group.name())
-            .or(
-                () ->
-                    held.checkCapacity(Collections.nCopies(retries, Names.RETRIES + group.name())))
+            .or(() ->
+                held.checkCapacity(Collections.nCopies(retries, Names.RETRIES + group.name())))
             .isEmpty();
   }
 
@@ -193,7 +191,7 @@ public record ImportedRetries(
       List<Effect> effects) {
     if (group.kind() == ConsumptionKind.LEASE) {
       effects.addAll(redeliveries.retry(entry, at, retries));
-      KeptMessages.leased(tables, at, retries.get(retries.size() - 1).getOffset());
+      KeptMessages.leased(tables, at, retries.getLast().getOffset());
     }
     for (Retry retry : retries) {
       int ordinal = ordinals.getAsInt();

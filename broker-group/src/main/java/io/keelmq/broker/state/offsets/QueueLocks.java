@@ -59,10 +59,8 @@ public record QueueLocks(
     long count = Counters.get(tables, Counters.LOCKS);
     if (count < Capacities.limit(tables, Capacity.QUEUE_LOCKS)
         || wanted.getQueuesList().stream()
-            .allMatch(
-                queue ->
-                    find(tables, wanted.getConsumerGroup(), wanted.getTopic(), queue)
-                        .isPresent())) {
+            .allMatch(queue ->
+                find(tables, wanted.getConsumerGroup(), wanted.getTopic(), queue).isPresent())) {
       return Optional.empty();
     }
     String why = count + " queues are locked: stop an orderly consumer first";

@@ -159,14 +159,13 @@ public record Retries(
         continue;
       }
       Queues.runAt(tables, topic.id(), command.getQueue(), offset)
-          .map(
-              run ->
-                  run.part(
-                      offset,
-                      1,
-                      source(topic, command.getQueue(), offset, run)
-                          .withReconsumeTimes(0)
-                          .withFailure(failure)))
+          .map(run ->
+              run.part(
+                  offset,
+                  1,
+                  source(topic, command.getQueue(), offset, run)
+                      .withReconsumeTimes(0)
+                      .withFailure(failure)))
           .ifPresent(messages::add);
       if (isOfRetries) {
         RetryMarks.close(tables, topic.id(), offset);

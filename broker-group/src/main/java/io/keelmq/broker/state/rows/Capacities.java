@@ -57,9 +57,8 @@ public final class Capacities {
           "limits pending of %s and pending-per-topic of %s: one topic may use at most half, so change the other limit first"
               .formatted(ofAll, ofOne));
     }
-    wanted.forEach(
-        (capacity, value) ->
-            tables.put(Table.META, Keys.limit(capacity.label()), Rows.int64(value)));
+    wanted.forEach((capacity, value) ->
+        tables.put(Table.META, Keys.limit(capacity.label()), Rows.int64(value)));
     return Outcome.of(new Reply.Done());
   }
 

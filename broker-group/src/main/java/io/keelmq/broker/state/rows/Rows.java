@@ -675,30 +675,32 @@ public final class Rows {
 
   public static byte[] reply(Reply reply) {
     var out = new RowWriter(32);
-    if (reply instanceof Reply.Stored stored) {
-      out.int8(STORED).int8(stored.duplicate() ? 1 : 0).int16(stored.firstOffsets().size());
-      stored.firstOffsets().forEach(out::int64);
-      stored.queues().forEach(out::int32);
-      held(out, stored.held());
-    } else if (reply instanceof Reply.TopicSettings settings) {
-      out.int8(TOPIC_SETTINGS).text(settings.topic().name()).raw(topic(settings.topic()));
-    } else if (reply instanceof Reply.Epoch epoch) {
-      out.int8(EPOCH).int64(epoch.epoch());
-    } else if (reply instanceof Reply.Rejected rejected) {
-      out.int8(REJECTED).int8(rejected.reason().code()).text(rejected.message());
-    } else if (reply instanceof Reply.Leased leased) {
-      out.int8(LEASED).int16(leased.leases().size());
-      leased.leases().forEach(lease -> lease(out, lease));
-    } else if (reply instanceof Reply.Settled settled) {
-      out.int8(SETTLED).int16(settled.parts().size());
-      settled.parts().forEach(part -> part(out, part));
-    } else if (reply instanceof Reply.Locked locked) {
-      out.int8(LOCKED).int16(locked.queues().size());
-      locked.queues().forEach(out::int32);
-    } else if (reply instanceof Reply.Done) {
-      out.int8(DONE);
-    } else {
-      throw new IllegalStateException("no row form for " + reply.getClass());
+    switch (reply) {
+      case Reply.Stored stored -> {
+        out.int8(STORED).int8(stored.duplicate() ? 1 : 0).int16(stored.firstOffsets().size());
+        stored.firstOffsets().forEach(out::int64);
+        stored.queues().forEach(out::int32);
+        held(out, stored.held());
+      }
+      case Reply.TopicSettings settings ->
+          out.int8(TOPIC_SETTINGS).text(settings.topic().name()).raw(topic(settings.topic()));
+      case Reply.Epoch epoch -> out.int8(EPOCH).int64(epoch.epoch());
+      case Reply.Rejected rejected ->
+          out.int8(REJECTED).int8(rejected.reason().code()).text(rejected.message());
+      case Reply.Leased leased -> {
+        out.int8(LEASED).int16(leased.leases().size());
+        leased.leases().forEach(lease -> lease(out, lease));
+      }
+      case Reply.Settled settled -> {
+        out.int8(SETTLED).int16(settled.parts().size());
+        settled.parts().forEach(part -> part(out, part));
+      }
+      case Reply.Locked locked -> {
+        out.int8(LOCKED).int16(locked.queues().size());
+        locked.queues().forEach(out::int32);
+      }
+      case Reply.Done _ -> out.int8(DONE);
+      default -> throw new IllegalStateException("no row form for " + reply.getClass());
     }
     return out.done();
   }

@@ -61,9 +61,7 @@ public record Timers(Tables tables, Deadlines deadlines) {
     public static Share of(List<Deadline> due, long nowMillis) {
       // No timer may overtake one that has not joined its line yet, in this list or after it.
       long listedMillis =
-          due.size() < Limits.DEADLINES_PER_STEP
-              ? nowMillis + 1
-              : due.get(due.size() - 1).timeMillis();
+          due.size() < Limits.DEADLINES_PER_STEP ? nowMillis + 1 : due.getLast().timeMillis();
       return new Share(
           Math.max(Limits.MIN_TIMERS_PER_TURN, Limits.DEADLINES_PER_STEP / Math.max(1, due.size())),
           due.stream()

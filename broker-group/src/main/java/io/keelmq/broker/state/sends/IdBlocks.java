@@ -150,7 +150,7 @@ final class IdBlocks {
   private boolean isUpTo(int position, long timeMillis) {
     if (position == oldest.size() && unlistedIndex <= newestIndex) {
       read(tables, unlistedIndex).forEach(row -> oldest.add(summary(row)));
-      unlistedIndex = oldest.get(oldest.size() - 1).logIndex() + 1;
+      unlistedIndex = oldest.getLast().logIndex() + 1;
     }
     return position < oldest.size() && oldest.get(position).timeMillis() <= timeMillis;
   }
@@ -166,7 +166,7 @@ final class IdBlocks {
     int visited = 0;
     for (List<Row> rows = read(tables, firstIndex);
         !rows.isEmpty();
-        rows = read(tables, summary(rows.get(rows.size() - 1)).logIndex() + 1)) {
+        rows = read(tables, summary(rows.getLast()).logIndex() + 1)) {
       for (Row row : rows) {
         Summary block = summary(row);
         for (KnownId id : ids(row.value())) {

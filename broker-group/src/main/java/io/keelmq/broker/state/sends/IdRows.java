@@ -86,10 +86,9 @@ final class IdRows {
       tables
           .get(Table.DEDUP, row.value())
           .map(IdRows::place)
-          .map(
-              place ->
-                  new KnownId(
-                      at.ordinal(), at.timeMillis(), name.int64(), name.text(), name.text(), place))
+          .map(place ->
+              new KnownId(
+                  at.ordinal(), at.timeMillis(), name.int64(), name.text(), name.text(), place))
           .ifPresent(id -> visitor.accept(at, id));
     }
     return rows.size();

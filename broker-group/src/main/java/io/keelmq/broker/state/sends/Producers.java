@@ -109,16 +109,15 @@ public final class Producers {
             .filter(row -> row.firstOffsets().size() == queues.size())
             .map(row -> new Reply.Stored(queues, row.firstOffsets(), row.held(), true))
             .map(reply -> Outcome.of(reply))
-            .orElseGet(
-                () ->
-                    Outcome.rejected(
-                        Rejection.SEQUENCE_TOO_OLD,
-                        text(
-                            batch,
-                            "it was stored, but receipts are kept for the last "
-                                + Limits.PRODUCER_WINDOW
-                                + " batches only, and the last is "
-                                + last))));
+            .orElseGet(() ->
+                Outcome.rejected(
+                    Rejection.SEQUENCE_TOO_OLD,
+                    text(
+                        batch,
+                        "it was stored, but receipts are kept for the last "
+                            + Limits.PRODUCER_WINDOW
+                            + " batches only, and the last is "
+                            + last))));
   }
 
   /** Records a batch that has been stored. */
@@ -129,10 +128,8 @@ public final class Producers {
       counters.add(Counters.PRODUCERS, 1);
     }
     if (before.isEmpty() || before.get().usedMinute() != minute) {
-      before.ifPresent(
-          row ->
-              tables.delete(
-                  Table.DEDUP, Keys.producerByUse(row.usedMinute(), batch.getProducerId())));
+      before.ifPresent(row ->
+          tables.delete(Table.DEDUP, Keys.producerByUse(row.usedMinute(), batch.getProducerId())));
       byte[] use = Keys.producerByUse(minute, batch.getProducerId());
       tables.put(Table.DEDUP, use, new byte[0]);
       byUse.added(use);

@@ -64,9 +64,8 @@ final class CommittedRows implements TableReads {
   }
 
   private Optional<byte[]> read(Table table, byte[] key) {
-    return reading(
-        rocks ->
-            Optional.ofNullable(rocks.db().get(rocks.family(table), rocks.readOptions(), key)));
+    return reading(rocks ->
+        Optional.ofNullable(rocks.db().get(rocks.family(table), rocks.readOptions(), key)));
   }
 
   @Override
@@ -142,20 +141,19 @@ final class CommittedRows implements TableReads {
       byte[] fromKey,
       byte[] toKey,
       Function<RocksIterator, T> read) {
-    return reading(
-        rocks -> {
-          try (var lower = new Slice(fromKey);
-              var upper = new Slice(toKey);
-              var options =
-                  new ReadOptions(moment.apply(rocks))
-                      .setIterateLowerBound(lower)
-                      .setIterateUpperBound(upper);
-              RocksIterator rows = rocks.db().newIterator(family.apply(rocks), options)) {
-            T found = read.apply(rows);
-            rows.status();
-            return found;
-          }
-        });
+    return reading(rocks -> {
+      try (var lower = new Slice(fromKey);
+          var upper = new Slice(toKey);
+          var options =
+              new ReadOptions(moment.apply(rocks))
+                  .setIterateLowerBound(lower)
+                  .setIterateUpperBound(upper);
+          RocksIterator rows = rocks.db().newIterator(family.apply(rocks), options)) {
+        T found = read.apply(rows);
+        rows.status();
+        return found;
+      }
+    });
   }
 
   static void checkLimit(int limit) {

@@ -44,23 +44,22 @@ public final class LocalRows {
    * @param deletesOthers whether all other local rows are deleted
    */
   public void write(List<Row> rows, boolean deletesOthers) {
-    store.reading(
-        rocks -> {
-          try (var writes = new WriteBatch()) {
-            if (deletesOthers) {
-              writes.deleteRange(FIRST_KEY, END_KEY);
-            }
-            for (Row row : rows) {
-              if (row.value().length == 0) {
-                writes.delete(row.key());
-              } else {
-                writes.put(row.key(), row.value());
-              }
-            }
-            rocks.db().write(rocks.writeOptions(), writes);
-            return unflushedBytes.addAndGet(writes.getDataSize());
+    store.reading(rocks -> {
+      try (var writes = new WriteBatch()) {
+        if (deletesOthers) {
+          writes.deleteRange(FIRST_KEY, END_KEY);
+        }
+        for (Row row : rows) {
+          if (row.value().length == 0) {
+            writes.delete(row.key());
+          } else {
+            writes.put(row.key(), row.value());
           }
-        });
+        }
+        rocks.db().write(rocks.writeOptions(), writes);
+        return unflushedBytes.addAndGet(writes.getDataSize());
+      }
+    });
   }
 
   /** Whether a writer that can wait must do so until the store is flushed. */

@@ -58,20 +58,19 @@ public final class PinnedRows implements AutoCloseable {
 
   private Optional<byte[]> read(
       Table table, Consumer<RocksIterator> seek, Consumer<RocksIterator> step, RowVisitor visitor) {
-    return rows.reading(
-        rocks -> {
-          ReadOptions options = rocks.readOptions(pin);
-          try (RocksIterator found = rocks.db().newIterator(rocks.family(table), options)) {
-            for (seek.accept(found); found.isValid(); step.accept(found)) {
-              byte[] key = found.key();
-              if (!visitor.visit(key, found.value())) {
-                return Optional.of(key);
-              }
-            }
-            found.status();
-            return Optional.empty();
+    return rows.reading(rocks -> {
+      ReadOptions options = rocks.readOptions(pin);
+      try (RocksIterator found = rocks.db().newIterator(rocks.family(table), options)) {
+        for (seek.accept(found); found.isValid(); step.accept(found)) {
+          byte[] key = found.key();
+          if (!visitor.visit(key, found.value())) {
+            return Optional.of(key);
           }
-        });
+        }
+        found.status();
+        return Optional.empty();
+      }
+    });
   }
 
   @Override

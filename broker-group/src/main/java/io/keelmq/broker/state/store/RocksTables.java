@@ -172,17 +172,16 @@ public final class RocksTables implements Tables, AutoCloseable {
 
   private void writeBatch() {
     try (var writes = new WriteBatch()) {
-      committed.reading(
-          rocks -> {
-            for (Table table : Table.values()) {
-              addChanges(writes, rocks.family(table), batch.changes(table));
-            }
-            if (raised) {
-              RocksFolder.addRaisedFormat(writes);
-            }
-            rocks.db().write(rocks.writeOptions(), writes);
-            return null;
-          });
+      committed.reading(rocks -> {
+        for (Table table : Table.values()) {
+          addChanges(writes, rocks.family(table), batch.changes(table));
+        }
+        if (raised) {
+          RocksFolder.addRaisedFormat(writes);
+        }
+        rocks.db().write(rocks.writeOptions(), writes);
+        return null;
+      });
     }
   }
 
@@ -211,14 +210,11 @@ public final class RocksTables implements Tables, AutoCloseable {
 
   /** The current files of rows. Thread-safe. */
   public List<TableFile> files() {
-    return committed.reading(
-        rocks ->
-            rocks.db().getLiveFilesMetaData().stream()
-                .map(
-                    file ->
-                        new TableFile(
-                            folder.resolve(file.fileName().replaceFirst("^/", "")), file.size()))
-                .toList());
+    return committed.reading(rocks ->
+        rocks.db().getLiveFilesMetaData().stream()
+            .map(file ->
+                new TableFile(folder.resolve(file.fileName().replaceFirst("^/", "")), file.size()))
+            .toList());
   }
 
   /**
@@ -294,11 +290,10 @@ public final class RocksTables implements Tables, AutoCloseable {
   private void flush(boolean wait) {
     observer.beforeFlush();
     local.unflushedBytes.set(0);
-    committed.reading(
-        rocks -> {
-          rocks.flush(wait);
-          return null;
-        });
+    committed.reading(rocks -> {
+      rocks.flush(wait);
+      return null;
+    });
     (wait ? Failpoint.ROWS_FLUSHED : Failpoint.ROWS_FLUSH_BEGUN).hit();
     setUnflushed(0);
     flushes.increment();
@@ -313,15 +308,14 @@ public final class RocksTables implements Tables, AutoCloseable {
    */
   public void checkpoint(Path target) {
     flush(true);
-    committed.reading(
-        rocks -> {
-          try (var checkpoint = Checkpoint.create(rocks.db())) {
-            Failpoint.CHECKPOINT_BEGUN.hit();
-            checkpoint.createCheckpoint(target.toString());
-            Failpoint.CHECKPOINT_MADE.hit();
-            return null;
-          }
-        });
+    committed.reading(rocks -> {
+      try (var checkpoint = Checkpoint.create(rocks.db())) {
+        Failpoint.CHECKPOINT_BEGUN.hit();
+        checkpoint.createCheckpoint(target.toString());
+        Failpoint.CHECKPOINT_MADE.hit();
+        return null;
+      }
+    });
   }
 
   /**
@@ -343,27 +337,24 @@ public final class RocksTables implements Tables, AutoCloseable {
     batch.clear();
     recent.clear();
     empty.clear();
-    committed.cache.change(
-        () ->
-            committed.replace(
-                old -> {
-                  old.close();
-                  return RocksFolder.swapInPrepared(folder);
-                }));
+    committed.cache.change(() ->
+        committed.replace(old -> {
+          old.close();
+          return RocksFolder.swapInPrepared(folder);
+        }));
     setUnflushed(0);
   }
 
   /** Thread-safe. */
   public StoreStats stats() {
-    return committed.reading(
-        rocks ->
-            new StoreStats(
-                rocks.sum("rocksdb.size-all-mem-tables"),
-                rocks.sum("rocksdb.live-sst-files-size"),
-                memory.cacheBytesOfStore(),
-                rocks.sum("rocksdb.estimate-pending-compaction-bytes"),
-                commits.sum(),
-                flushes.sum()));
+    return committed.reading(rocks ->
+        new StoreStats(
+            rocks.sum("rocksdb.size-all-mem-tables"),
+            rocks.sum("rocksdb.live-sst-files-size"),
+            memory.cacheBytesOfStore(),
+            rocks.sum("rocksdb.estimate-pending-compaction-bytes"),
+            commits.sum(),
+            flushes.sum()));
   }
 
   /** Waits for running reads, then closes the files. Rows that were not flushed are lost. */

@@ -89,7 +89,7 @@ public final class CatalogueQueries {
                 limit));
     if (rows.size() >= limit) {
       // A version is returned as a whole, because the next request starts after it.
-      var last = rows.get(rows.size() - 1);
+      var last = rows.getLast();
       end = CatalogueRows.change(last).version();
       rows.addAll(
           tables.range(

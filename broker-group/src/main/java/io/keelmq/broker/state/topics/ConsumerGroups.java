@@ -228,18 +228,16 @@ public final class ConsumerGroups {
   private Optional<Outcome> checkRebinding(GroupRow group, ConsumerGroupSettings wanted) {
     return Stream.concat(group.settings().lite().stream(), wanted.lite().stream())
         .flatMap(binding -> Topics.find(tables, binding.topic()).stream())
-        .filter(
-            topic ->
-                group.settings().selectsNames(topic) != wanted.selectsNames(topic)
-                    && Subscriptions.exists(tables, group.id(), topic.id()))
+        .filter(topic ->
+            group.settings().selectsNames(topic) != wanted.selectsNames(topic)
+                && Subscriptions.exists(tables, group.id(), topic.id()))
         .findFirst()
-        .map(
-            topic ->
-                Outcome.rejected(
-                    Rejection.NOT_CONVERTIBLE,
-                    "the consumer group consumes topic "
-                        + topic.name()
-                        + ", so it cannot begin or cease to select its names: remove the topic from the group first"));
+        .map(topic ->
+            Outcome.rejected(
+                Rejection.NOT_CONVERTIBLE,
+                "the consumer group consumes topic "
+                    + topic.name()
+                    + ", so it cannot begin or cease to select its names: remove the topic from the group first"));
   }
 
   private static Optional<Outcome> checkBinding(
@@ -278,15 +276,11 @@ public final class ConsumerGroups {
     byte[] epochs = Keys.epochs(group.id());
     // The first row decides for most groups that are in use.
     return IntStream.of(1, Topics.MOST)
-        .allMatch(
-            limit ->
-                tables.range(Table.CATALOG, epochs, Keys.after(epochs), limit).stream()
-                    .allMatch(
-                        row ->
-                            Subscriptions.isImported(
-                                tables,
-                                group.id(),
-                                new RowReader(row.key()).skip(epochs.length).int64())));
+        .allMatch(limit ->
+            tables.range(Table.CATALOG, epochs, Keys.after(epochs), limit).stream()
+                .allMatch(row ->
+                    Subscriptions.isImported(
+                        tables, group.id(), new RowReader(row.key()).skip(epochs.length).int64())));
   }
 
   public void put(LogEntryInfo entry, String name, long id, ConsumerGroupSettings settings) {
@@ -470,14 +464,12 @@ public final class ConsumerGroups {
     List<SetOffsets.Commit> valid =
         command.getCommitsList().stream()
             .filter(commit -> commit.getEpoch() == epoch || commit.getEpoch() == Commands.ANY_EPOCH)
-            .filter(
-                commit ->
-                    commit.getTopicId() == topic.id() || commit.getTopicId() == Commands.ANY_TOPIC)
+            .filter(commit ->
+                commit.getTopicId() == topic.id() || commit.getTopicId() == Commands.ANY_TOPIC)
             .filter(commit -> topic.has(commit.getQueue()) && commit.getOffset() >= 0)
-            .filter(
-                commit ->
-                    commit.getOffset()
-                        <= Queues.find(tables, topic.id(), commit.getQueue()).endOffset())
+            .filter(commit ->
+                commit.getOffset()
+                    <= Queues.find(tables, topic.id(), commit.getQueue()).endOffset())
             .toList();
     if (valid.isEmpty()) {
       return Outcome.of(new Reply.Done());
@@ -530,18 +522,16 @@ public final class ConsumerGroups {
   public static Optional<Reply.Rejected> refusesOffsets(TableReads tables, String name) {
     return find(tables, name)
         .filter(group -> group.kind() == ConsumptionKind.LEASE)
-        .filter(
-            group ->
-                group.settings().lite().isPresent()
-                    || group.settings().canary()
-                    || !isUnused(tables, group))
-        .map(
-            group ->
-                new Reply.Rejected(
-                    Rejection.CONSUMER_GROUP_KIND_CONFLICT,
-                    "consumer group "
-                        + name
-                        + " is of kind lease, and this consumer needs kind offset: use another group, or run keelmq group convert"));
+        .filter(group ->
+            group.settings().lite().isPresent()
+                || group.settings().canary()
+                || !isUnused(tables, group))
+        .map(group ->
+            new Reply.Rejected(
+                Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+                "consumer group "
+                    + name
+                    + " is of kind lease, and this consumer needs kind offset: use another group, or run keelmq group convert"));
   }
 
   public Outcome subscribe(LogEntryInfo entry, SubscribeGroup command) {
@@ -687,12 +677,11 @@ public final class ConsumerGroups {
         .lite()
         .map(LiteBinding::topic)
         .filter(parent -> !parent.equals(lite.name()))
-        .map(
-            parent ->
-                Outcome.rejected(
-                    Rejection.CONSUMER_GROUP_KIND_CONFLICT,
-                    "consumer group %s is bound to the lite topics of %s, not of %s: use another group"
-                        .formatted(name, parent, lite.name())))
+        .map(parent ->
+            Outcome.rejected(
+                Rejection.CONSUMER_GROUP_KIND_CONFLICT,
+                "consumer group %s is bound to the lite topics of %s, not of %s: use another group"
+                    .formatted(name, parent, lite.name())))
         .or(() -> checkLostBinding(tables, lite, name));
   }
 
@@ -968,10 +957,8 @@ public final class ConsumerGroups {
     List<Long> delays = settings.retryDelaysMillis();
     if (delays.size() > Limits.MAX_RETRY_DELAYS
         || delays.stream()
-            .anyMatch(
-                millis ->
-                    millis < Limits.MIN_RETRY_DELAY_MILLIS
-                        || millis > Limits.MAX_INVISIBLE_MILLIS)) {
+            .anyMatch(millis ->
+                millis < Limits.MIN_RETRY_DELAY_MILLIS || millis > Limits.MAX_INVISIBLE_MILLIS)) {
       return invalid(
           "retry delays: expected at most " + Limits.MAX_RETRY_DELAYS + ", each 1 s to 12 h");
     }

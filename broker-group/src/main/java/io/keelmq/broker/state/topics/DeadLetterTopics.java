@@ -120,9 +120,8 @@ public record DeadLetterTopics(Tables tables, Counters counters, Topics topics) 
     List<Effect> effects =
         Topics.find(tables, name)
             .filter(part -> part.retentionMillis() != wanted.retentionMillis())
-            .map(
-                part ->
-                    topics.change(entry, part, part.withRetentionMillis(wanted.retentionMillis())))
+            .map(part ->
+                topics.change(entry, part, part.withRetentionMillis(wanted.retentionMillis())))
             .map(Outcome::effects)
             .orElse(List.of());
     return new Outcome(new Reply.Done(), effects);

@@ -135,11 +135,9 @@ public record Deletions(
   static List<Stretch> stretchesOf(TableReads tables, long topicId, int queue) {
     return find(tables, topicId, queue)
         .map(Deletions::stretches)
-        .orElseGet(
-            () ->
-                List.of(
-                    new Stretch(
-                        Queues.find(tables, topicId, queue).firstOffset(), Cause.RETENTION)));
+        .orElseGet(() ->
+            List.of(
+                new Stretch(Queues.find(tables, topicId, queue).firstOffset(), Cause.RETENTION)));
   }
 
   public boolean isCounting() {
@@ -152,7 +150,7 @@ public record Deletions(
 
   /** The row after all groups were visited. The next round counts what was deleted meanwhile. */
   public Deletions nextRound() {
-    long firstOffset = stretches.get(stretches.size() - 1).toOffset();
+    long firstOffset = stretches.getLast().toOffset();
     return new Deletions(stretches, timeMillis, countingOffset, firstOffset, 0);
   }
 
@@ -175,8 +173,8 @@ public record Deletions(
       return this;
     }
     var all = new ArrayList<>(stretches);
-    if (!all.isEmpty() && all.get(all.size() - 1).cause() == deleted.cause()) {
-      all.remove(all.size() - 1);
+    if (!all.isEmpty() && all.getLast().cause() == deleted.cause()) {
+      all.removeLast();
     }
     all.add(deleted);
     while (all.size() > (all.get(0).toOffset() <= countedOffset ? KEPT_STRETCHES : MAX_STRETCHES)) {

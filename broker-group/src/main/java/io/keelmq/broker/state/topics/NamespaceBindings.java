@@ -95,15 +95,13 @@ public final class NamespaceBindings {
     return fallbacksOf(tables, name).stream()
         .filter(fallback -> fallback.has(tables, BOUND))
         .findFirst()
-        .map(
-            bound ->
-                Outcome.rejected(
-                    Rejection.NAMESPACE_BOUND,
-                    ("clients with the namespace %s use topic %s, and would leave their"
-                            + " messages there for %s: stop their producers, let their consumers catch"
-                            + " up and stop them, then run `%s`")
-                        .formatted(
-                            bound.namespace(), bound.topic().name(), name, bound.release())));
+        .map(bound ->
+            Outcome.rejected(
+                Rejection.NAMESPACE_BOUND,
+                ("clients with the namespace %s use topic %s, and would leave their"
+                        + " messages there for %s: stop their producers, let their consumers catch"
+                        + " up and stop them, then run `%s`")
+                    .formatted(bound.namespace(), bound.topic().name(), name, bound.release())));
   }
 
   /** Keeps the clients of a deleted topic away from the topic without their namespace. */

@@ -62,9 +62,8 @@ public final class Outbox {
             .range(Table.CATALOG, firstKey, Keys.after(prefix), Limits.MAX_FORWARDED_RUNS)
             .stream()
             .map(row -> new RowReader(row.key()).skip(prefix.length + Long.BYTES))
-            .flatMap(
-                in ->
-                    HeldMessages.run(tables, topicId, new HeldId(in.int64(), in.int32())).stream())
+            .flatMap(in ->
+                HeldMessages.run(tables, topicId, new HeldId(in.int64(), in.int32())).stream())
             .toList();
     return new DueRuns(topicId, queue, runs);
   }

@@ -244,14 +244,13 @@ public record Placements(Tables tables, Topics topics, Catalogue catalogue) {
   private Spread before(Topic before, Topic wanted) {
     return before
         .spread()
-        .orElseGet(
-            () ->
-                Spread.ofWhole(
-                    CatalogueRows.groups(tables).names().stream()
-                        .findFirst()
-                        // Without a list, there is only this group.
-                        .orElse(wanted.spread().orElseThrow().groups().get(0)),
-                    before.queues()));
+        .orElseGet(() ->
+            Spread.ofWhole(
+                CatalogueRows.groups(tables).names().stream()
+                    .findFirst()
+                    // Without a list, there is only this group.
+                    .orElse(wanted.spread().orElseThrow().groups().get(0)),
+                before.queues()));
   }
 
   private static Optional<Outcome> checkHeads(Spread from, Spread to) {
@@ -283,10 +282,9 @@ public record Placements(Tables tables, Topics topics, Catalogue catalogue) {
     }
     return Topics.checkName(command.getTopic())
         .or(() -> Topics.checkQueues(command.getSpread().getHomesCount()))
-        .or(
-            () ->
-                Topics.checkRetention(
-                    command.getTopic(), command.getRetentionMillis(), command.getRetentionBytes()));
+        .or(() ->
+            Topics.checkRetention(
+                command.getTopic(), command.getRetentionMillis(), command.getRetentionBytes()));
   }
 
   private static Optional<Outcome> check(Spread spread) {
@@ -302,10 +300,9 @@ public record Placements(Tables tables, Topics topics, Catalogue catalogue) {
     }
     return Catalogue.checkNames(spread.groups())
         .or(() -> checkRange("group of a queue", spread.homes(), -1, groups - 1))
-        .or(
-            () ->
-                checkRange(
-                    "queue that takes new messages", spread.heads(), -1, spread.homes().size() - 1))
+        .or(() ->
+            checkRange(
+                "queue that takes new messages", spread.heads(), -1, spread.homes().size() - 1))
         .or(() -> checkRange("place of this group", List.of(spread.self()), -1, groups - 1))
         .or(() -> check(spread, spread.moves()));
   }
@@ -334,10 +331,9 @@ public record Placements(Tables tables, Topics topics, Catalogue catalogue) {
       return invalid("queue " + moves.opening() + " opens, but no head moves to it");
     }
     return checkRange("queue that opens", List.of(moves.opening()), -1, queues - 1)
-        .or(
-            () ->
-                checkRange(
-                    "group that is to have heads", moves.targets(), 0, spread.groups().size() - 1));
+        .or(() ->
+            checkRange(
+                "group that is to have heads", moves.targets(), 0, spread.groups().size() - 1));
   }
 
   private static boolean isValidStart(Spread.Moves moves, int queue) {

@@ -54,12 +54,11 @@ public record Queues(Tables tables, Deadlines deadlines) {
   public static Optional<StoredRun> runAt(TableReads tables, long topicId, int queue, long offset) {
     return rowAt(tables, topicId, queue, offset)
         .filter(run -> !run.isGap())
-        .filter(
-            run ->
-                run.count() == 1
-                    || new ExpiredOffsets(tables, topicId, queue)
-                        .between(offset, offset + 1)
-                        .isEmpty());
+        .filter(run ->
+            run.count() == 1
+                || new ExpiredOffsets(tables, topicId, queue)
+                    .between(offset, offset + 1)
+                    .isEmpty());
   }
 
   /** The run or gap that covers an offset, even if its message has expired. */

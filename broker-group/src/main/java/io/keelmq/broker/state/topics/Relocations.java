@@ -69,10 +69,8 @@ public record Relocations(Tables tables) {
     found
         .filter(
             row -> row.address(id).equals(from(body)) && row.storedBytes() == body.getRecordBytes())
-        .ifPresent(
-            row ->
-                tables.put(
-                    Table.HELD, Keys.held(key.getTopicId(), id), Rows.held(row.movedTo(to))));
+        .ifPresent(row ->
+            tables.put(Table.HELD, Keys.held(key.getTopicId(), id), Rows.held(row.movedTo(to))));
   }
 
   private static BodyAddress from(RelocatedBody body) {

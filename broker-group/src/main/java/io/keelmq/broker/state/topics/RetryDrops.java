@@ -85,19 +85,18 @@ public record RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) 
                 .toList(),
             partId ->
                 purges.stream()
-                    .map(
-                        purge ->
-                            Range.of(
-                                partId,
-                                purge.getTopicId(),
-                                purge.getQueue(),
+                    .map(purge ->
+                        Range.of(
+                            partId,
+                            purge.getTopicId(),
+                            purge.getQueue(),
+                            0,
+                            Math.max(
                                 0,
-                                Math.max(
-                                    0,
-                                    Math.min(
-                                        purge.getToOffset(),
-                                        Queues.find(tables, purge.getTopicId(), purge.getQueue())
-                                            .firstOffset())))));
+                                Math.min(
+                                    purge.getToOffset(),
+                                    Queues.find(tables, purge.getTopicId(), purge.getQueue())
+                                        .firstOffset())))));
   }
 
   /**
@@ -107,13 +106,12 @@ public record RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) 
     return before
         .map(Topic::id)
         .filter(id -> Topics.find(tables, id).isEmpty())
-        .map(
-            id ->
-                begin(
-                    entry,
-                    outcome,
-                    RetryLinks.parts(tables, id),
-                    partId -> Stream.of(Range.ofTopic(partId, id))))
+        .map(id ->
+            begin(
+                entry,
+                outcome,
+                RetryLinks.parts(tables, id),
+                partId -> Stream.of(Range.ofTopic(partId, id))))
         .orElse(outcome);
   }
 
@@ -155,11 +153,10 @@ public record RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) 
   /** Whether one of the next steps would drop a row of the index. */
   static boolean covers(TableReads tables, long partId, byte[] key, long logIndex) {
     return drops(tables, partId, PER_STEP).stream()
-        .anyMatch(
-            drop ->
-                logIndex < drop.logIndex()
-                    && Arrays.compareUnsigned(key, drop.rest().fromKey()) >= 0
-                    && Arrays.compareUnsigned(key, drop.rest().toKey()) < 0);
+        .anyMatch(drop ->
+            logIndex < drop.logIndex()
+                && Arrays.compareUnsigned(key, drop.rest().fromKey()) >= 0
+                && Arrays.compareUnsigned(key, drop.rest().toKey()) < 0);
   }
 
   /** Below the feature level the index is empty, so nothing is written. */

@@ -101,19 +101,15 @@ public final class Topics {
     Optional<Outcome> wrong =
         checkName(command.getTopic())
             .or(() -> checkQueues(command.getQueues()))
-            .or(
-                () ->
-                    checkLite(
-                        command.getTopic(),
-                        TopicType.ofCode(command.getTypeValue()),
-                        command.getQueues(),
-                        command.getLiteExpiryMillis()))
-            .or(
-                () ->
-                    checkRetention(
-                        command.getTopic(),
-                        command.getRetentionMillis(),
-                        command.getRetentionBytes()))
+            .or(() ->
+                checkLite(
+                    command.getTopic(),
+                    TopicType.ofCode(command.getTypeValue()),
+                    command.getQueues(),
+                    command.getLiteExpiryMillis()))
+            .or(() ->
+                checkRetention(
+                    command.getTopic(), command.getRetentionMillis(), command.getRetentionBytes()))
             // Another group's topic could have the same name.
             .or(catalogue::checkIsFirst);
     if (wrong.isPresent()) {

@@ -162,10 +162,9 @@ class BulkJobsTest {
     jobs.start(
         ANNA,
         "a",
-        work(
-            (topic, range, each) -> {
-              throw new Unavailable(Code.NO_LEADER, "no leader");
-            }));
+        work((topic, range, each) -> {
+          throw new Unavailable(Code.NO_LEADER, "no leader");
+        }));
 
     waiting.remove().run();
 

@@ -197,22 +197,22 @@ class WebConsoleTest {
       delimiter = '|',
       textBlock =
           """
-      alter-topic         | retention  | 30     | Retention "30": expected a duration with a unit
-      preview-alter-topic | retention  | 30     | Retention "30": expected a duration with a unit
-      create-topic        | retention  | 30     | Retention "30": expected a duration with a unit
-      create-topic        | queues     | four   | Queues "four": expected a whole number from 1 to 1024
-      alter-topic         | bytes      | 1G     | Size limit of a queue "1G": expected a size
-      alter-group         | attempts   | 0      | Attempts "0": expected a whole number from 1 to 1000
-      create-group        | delays     | 5s, x  | Retry delays "x": expected a duration
-      preview-reset       | to         | first  | To "first": expected
-      search              | queue      | a      | Queue "a": expected a whole number
-      search              | from       | monday | From "monday": expected a time
-      send                | delay      | soon   | Delay "soon": expected a duration
-      send                | properties | color  | Properties "color": expected name=value
-      set-quota           | limit      | 5MiB   | Limit "5MiB": expected a whole number
-      resend              | topic      | %DLQ%g | ranges: expected a list
-      resend              | topic      | orders | topic: expected a topic of dead letters
-      """)
+          alter-topic         | retention  | 30     | Retention "30": expected a duration with a unit
+          preview-alter-topic | retention  | 30     | Retention "30": expected a duration with a unit
+          create-topic        | retention  | 30     | Retention "30": expected a duration with a unit
+          create-topic        | queues     | four   | Queues "four": expected a whole number from 1 to 1024
+          alter-topic         | bytes      | 1G     | Size limit of a queue "1G": expected a size
+          alter-group         | attempts   | 0      | Attempts "0": expected a whole number from 1 to 1000
+          create-group        | delays     | 5s, x  | Retry delays "x": expected a duration
+          preview-reset       | to         | first  | To "first": expected
+          search              | queue      | a      | Queue "a": expected a whole number
+          search              | from       | monday | From "monday": expected a time
+          send                | delay      | soon   | Delay "soon": expected a duration
+          send                | properties | color  | Properties "color": expected name=value
+          set-quota           | limit      | 5MiB   | Limit "5MiB": expected a whole number
+          resend              | topic      | %DLQ%g | ranges: expected a list
+          resend              | topic      | orders | topic: expected a topic of dead letters
+          """)
   void refusesATypedTextWithTheNameOfItsField(String call, String field, String text, String error)
       throws IOException {
     start(EdgeSecurity.none());

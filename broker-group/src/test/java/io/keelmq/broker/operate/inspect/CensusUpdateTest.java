@@ -243,13 +243,12 @@ class CensusUpdateTest {
   /** Sizes may be estimates, which depend on earlier counts. */
   private static List<TopicActivity> withoutSizes(Census census) {
     return census.topics().values().stream()
-        .map(
-            topic ->
-                topic.activity().toBuilder()
-                    .clearBytes()
-                    .clearBytesEstimated()
-                    .clearQueueBytes()
-                    .build())
+        .map(topic ->
+            topic.activity().toBuilder()
+                .clearBytes()
+                .clearBytesEstimated()
+                .clearQueueBytes()
+                .build())
         .toList();
   }
 

@@ -70,7 +70,7 @@ public final class FakeNameServer implements AutoCloseable {
   }
 
   public ReplicaReport last() {
-    return reports.get(reports.size() - 1);
+    return reports.getLast();
   }
 
   public void awaitReports(int count) {

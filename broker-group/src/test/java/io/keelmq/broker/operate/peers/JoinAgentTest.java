@@ -194,11 +194,10 @@ class JoinAgentTest {
             .directExecutor()
             .build()
             .start();
-    open.add(
-        () -> {
-          server.shutdownNow();
-          server.awaitTermination();
-        });
+    open.add(() -> {
+      server.shutdownNow();
+      server.awaitTermination();
+    });
     return new HostPort("127.0.0.1", server.getPort());
   }
 
@@ -225,7 +224,7 @@ class JoinAgentTest {
     }
 
     void close() throws Exception {
-      open.remove(open.size() - 1).close();
+      open.removeLast().close();
     }
   }
 }

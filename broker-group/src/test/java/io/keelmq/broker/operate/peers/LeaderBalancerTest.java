@@ -110,14 +110,13 @@ class LeaderBalancerTest {
     public void listReplicas(
         ListReplicasRequest request, StreamObserver<ListReplicasResponse> caller) {
       var answer = ListReplicasResponse.newBuilder();
-      brokers.forEach(
-          (name, server) ->
-              answer.addReplicas(
-                  GroupReplica.newBuilder()
-                      .setNode(name)
-                      .setStage(MemberStage.VOTER)
-                      .setAlive(true)
-                      .setClientAddress(address(server))));
+      brokers.forEach((name, server) ->
+          answer.addReplicas(
+              GroupReplica.newBuilder()
+                  .setNode(name)
+                  .setStage(MemberStage.VOTER)
+                  .setAlive(true)
+                  .setClientAddress(address(server))));
       caller.onNext(answer.build());
       caller.onCompleted();
     }
@@ -159,24 +158,22 @@ class LeaderBalancerTest {
 
   private RouteTable table() {
     var groups = new ArrayList<BrokerGroupRoute>();
-    leaders.forEach(
-        (group, leader) -> {
-          var route =
-              BrokerGroupRoute.newBuilder()
-                  .setClusterId("c")
-                  .setBrokerGroup(group)
-                  .setTerm(term)
-                  .setLeaderNode(leader);
-          brokers.forEach(
-              (node, server) ->
-                  route.addReplicas(
-                      ReplicaRoute.newBuilder()
-                          .setNode(node)
-                          .setRole(ReplicaRole.FOLLOWER)
-                          .setBootId(node.equals("n3") ? bootOfN3 : 1)
-                          .setClientAddress(address(server))));
-          groups.add(route.build());
-        });
+    leaders.forEach((group, leader) -> {
+      var route =
+          BrokerGroupRoute.newBuilder()
+              .setClusterId("c")
+              .setBrokerGroup(group)
+              .setTerm(term)
+              .setLeaderNode(leader);
+      brokers.forEach((node, server) ->
+          route.addReplicas(
+              ReplicaRoute.newBuilder()
+                  .setNode(node)
+                  .setRole(ReplicaRole.FOLLOWER)
+                  .setBootId(node.equals("n3") ? bootOfN3 : 1)
+                  .setClientAddress(address(server))));
+      groups.add(route.build());
+    });
     return RouteTable.EMPTY.with(groups);
   }
 

@@ -64,14 +64,13 @@ class LeadershipClaimTest {
   private List<BrokerGroupRoute> routes() {
     var leader = ReplicaRoute.newBuilder().setNode("n1").setRole(ReplicaRole.LEADER);
     return groups.stream()
-        .map(
-            name ->
-                BrokerGroupRoute.newBuilder()
-                    .setBrokerGroup(name)
-                    .setClusterId("c")
-                    .setLeaderNode("n1")
-                    .addReplicas(leader)
-                    .build())
+        .map(name ->
+            BrokerGroupRoute.newBuilder()
+                .setBrokerGroup(name)
+                .setClusterId("c")
+                .setLeaderNode("n1")
+                .addReplicas(leader)
+                .build())
         .toList();
   }
 }

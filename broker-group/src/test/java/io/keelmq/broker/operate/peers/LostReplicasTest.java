@@ -69,7 +69,7 @@ class LostReplicasTest {
     @Override
     public void listReplicas(
         ListReplicasRequest request, StreamObserver<ListReplicasResponse> caller) {
-      String group = asked.get(asked.size() - 1);
+      String group = asked.getLast();
       var answer =
           ListReplicasResponse.newBuilder()
               .addReplicas(member("n2", "127.0.0.1:8082", MemberStage.VOTER));

@@ -232,11 +232,10 @@ final class ArchivedGroup implements AutoCloseable {
   /** The runs of all rows, read without the ledger. */
   List<StoredRun> runs(Table table) {
     return rows.committed().range(table, new byte[0], new byte[] {127}, Integer.MAX_VALUE).stream()
-        .map(
-            row ->
-                table == Table.HELD
-                    ? BodyAddresses.held(row.key(), row.value()).run()
-                    : BodyAddresses.run(row.key(), row.value()).run())
+        .map(row ->
+            table == Table.HELD
+                ? BodyAddresses.held(row.key(), row.value()).run()
+                : BodyAddresses.run(row.key(), row.value()).run())
         .toList();
   }
 
@@ -247,11 +246,8 @@ final class ArchivedGroup implements AutoCloseable {
     ArchivedLog reader = newLog();
     List<StoredRun> found =
         Stream.concat(runs(Table.RUNS).stream(), runs(Table.HELD).stream())
-            .filter(
-                run ->
-                    !reader
-                        .stored(run)
-                        .equals(Optional.of(run.storedIn(entries.get(run.logIndex())))))
+            .filter(run ->
+                !reader.stored(run).equals(Optional.of(run.storedIn(entries.get(run.logIndex())))))
             .toList();
     interference = before;
     return found;

@@ -88,7 +88,7 @@ class ArchiverModelTest {
     switch (random.nextInt(20)) {
       case 0 -> group.restart(ArchivedGroup.OWN);
       case 1 -> {
-        var unused = group.bodies().distrust("a test counts the rows again");
+        var _ = group.bodies().distrust("a test counts the rows again");
       }
       case 2, 3, 4, 5 -> {
         if (!late.isEmpty()) {

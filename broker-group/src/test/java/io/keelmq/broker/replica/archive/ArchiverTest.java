@@ -117,7 +117,7 @@ class ArchiverTest {
     group.send("t", 0, 100);
     group.settle();
     group.pass(GRACE);
-    var unused = group.bodies().distrust("a test counts the rows again");
+    var _ = group.bodies().distrust("a test counts the rows again");
     group.interference = failing("list");
 
     group.archiver.run();

@@ -247,14 +247,13 @@ class LogScrubTest {
   @Test
   void endsAPassWhileTheLogGrowsFasterThanItIsRead() {
     LogScrub ended =
-        runUntil(
-            scrub -> {
-              log.append(
-                  List.of(
-                      new LogRecord(
-                          log.last() + 1, 1, LogRecord.Type.DATA, ByteBuffer.allocate(3_000))));
-              return scrub.passes() == 1 || log.last() == 100;
-            });
+        runUntil(scrub -> {
+          log.append(
+              List.of(
+                  new LogRecord(
+                      log.last() + 1, 1, LogRecord.Type.DATA, ByteBuffer.allocate(3_000))));
+          return scrub.passes() == 1 || log.last() == 100;
+        });
 
     assertEquals(1, ended.passes());
   }

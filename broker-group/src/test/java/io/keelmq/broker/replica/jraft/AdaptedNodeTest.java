@@ -74,11 +74,9 @@ class AdaptedNodeTest {
     long usualMillis = node("n1").getOptions().getElectionTimeoutMs() / 10;
 
     eventually()
-        .until(
-            () ->
-                ((ScheduledFuture<?>) ofReplicator("heartbeatTimer"))
-                        .getDelay(TimeUnit.MILLISECONDS)
-                    > usualMillis);
+        .until(() ->
+            ((ScheduledFuture<?>) ofReplicator("heartbeatTimer")).getDelay(TimeUnit.MILLISECONDS)
+                > usualMillis);
   }
 
   @Test

@@ -58,12 +58,11 @@ class HeartbeatPaceTest {
 
   /** Does what JRaft does with an answer, and returns the time of the next heartbeat. */
   private long answer(HeartbeatPace of) {
-    of.answered(
-        () ->
-            new RaftTimers()
-                .getRaftScheduler(true, 1, "test")
-                .schedule(() -> heartbeats++, 100, MILLISECONDS));
-    return scheduled.get(scheduled.size() - 1).atNanos();
+    of.answered(() ->
+        new RaftTimers()
+            .getRaftScheduler(true, 1, "test")
+            .schedule(() -> heartbeats++, 100, MILLISECONDS));
+    return scheduled.getLast().atNanos();
   }
 
   private HeartbeatPace pace() {

@@ -123,7 +123,7 @@ class RaftSocketTest {
     while (sent.size() < RaftSocket.MOST_UNSENT_BYTES / LARGE_BYTES + 2) {
       assertTrue(socket.isActive() || sent.size() >= RaftSocket.MOST_UNSENT_BYTES / LARGE_BYTES);
       sent.add(frame(1, LARGE_BYTES));
-      socket.send(sent.get(sent.size() - 1));
+      socket.send(sent.getLast());
     }
 
     Progress.untilEquals(0, () -> sent.stream().mapToInt(ByteBuf::refCnt).sum());
@@ -145,11 +145,10 @@ class RaftSocketTest {
     var blocked = new CompletableFuture<Void>();
     socket
         .eventLoop()
-        .execute(
-            () -> {
-              blocked.complete(null);
-              loopReleased.join();
-            });
+        .execute(() -> {
+          blocked.complete(null);
+          loopReleased.join();
+        });
     blocked.join();
   }
 

@@ -147,7 +147,7 @@ class SharedAddressTest {
     try (var first = new ReplicaCluster(folder, 1).begin()) {
       groups.add(first);
       for (int round = 1; round <= ROUNDS; round++) {
-        ReplicaCluster old = groups.get(groups.size() - 1);
+        ReplicaCluster old = groups.getLast();
         ReplicaCluster next = first.beside("g" + round);
         groups.add(next);
         var closing = CompletableFuture.runAsync(old::close);

@@ -51,11 +51,10 @@ class CommittedLogTest {
 
     // A garbage collection between two reads empties the cache.
     await()
-        .untilAsserted(
-            () -> {
-              byte[] first = served.entry(1).orElseThrow().array();
-              assertSame(first, served.entry(1).orElseThrow().array());
-            });
+        .untilAsserted(() -> {
+          byte[] first = served.entry(1).orElseThrow().array();
+          assertSame(first, served.entry(1).orElseThrow().array());
+        });
   }
 
   @Test
@@ -72,13 +71,12 @@ class CommittedLogTest {
     ByteBuffer entry = record(1, 7).data();
 
     await()
-        .untilAsserted(
-            () -> {
-              served.applied(1, entry);
-              assertEquals(
-                  Optional.of(entry.slice(8, 8)),
-                  served.recordsInMemory(TestRuns.plain(0, 1, 1, 8, 8, 0)));
-            });
+        .untilAsserted(() -> {
+          served.applied(1, entry);
+          assertEquals(
+              Optional.of(entry.slice(8, 8)),
+              served.recordsInMemory(TestRuns.plain(0, 1, 1, 8, 8, 0)));
+        });
     assertEquals(Optional.empty(), served.recordsInMemory(TestRuns.plain(0, 1, 257, 8, 8, 0)));
   }
 

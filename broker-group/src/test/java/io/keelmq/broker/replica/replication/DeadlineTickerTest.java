@@ -36,7 +36,7 @@ class DeadlineTickerTest {
   }
 
   private void end(ProposalOutcome outcome) {
-    proposed.get(proposed.size() - 1).done().accept(outcome);
+    proposed.getLast().done().accept(outcome);
   }
 
   @Test

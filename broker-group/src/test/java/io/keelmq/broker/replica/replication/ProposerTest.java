@@ -266,10 +266,9 @@ class ProposerTest {
     Progress.untilEquals(3, outcomes::size);
     assertTrue(
         outcomes.stream()
-            .anyMatch(
-                outcome ->
-                    outcome instanceof ProposalOutcome.NotProposed refused
-                        && refused.message().contains("lead")),
+            .anyMatch(outcome ->
+                outcome instanceof ProposalOutcome.NotProposed refused
+                    && refused.message().contains("lead")),
         "it waited while another term began");
     assertEquals(PartialBatches.WINDOW, raft.size());
   }

@@ -34,11 +34,10 @@ class RepliesTest {
     var order = new CopyOnWriteArrayList<String>();
     var release = new CompletableFuture<Void>();
     var last = new CompletableFuture<Void>();
-    replies.dispatch(
-        () -> {
-          release.join();
-          order.add("first");
-        });
+    replies.dispatch(() -> {
+      release.join();
+      order.add("first");
+    });
 
     replies.dispatchHere(() -> replies.dispatch(() -> order.add("second")));
     replies.dispatch(() -> last.complete(null));

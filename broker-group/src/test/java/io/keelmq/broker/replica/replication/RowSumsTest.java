@@ -102,7 +102,7 @@ class RowSumsTest {
         if (rows.isEmpty()) {
           continue;
         }
-        Row last = rows.get(rows.size() - 1);
+        Row last = rows.getLast();
         byte[] flipped = last.value().clone();
         flipped[flipped.length - 1] ^= 1;
         store.put(table, last.key(), flipped);
@@ -110,11 +110,11 @@ class RowSumsTest {
 
         var found = sumOf(sums, applied);
 
-        assertNotEquals(sound, found.get(found.size() - 1).digest(), table.name());
+        assertNotEquals(sound, found.getLast().digest(), table.name());
         store.put(table, last.key(), last.value());
         store.commit();
         found = sumOf(sums, applied);
-        assertEquals(sound, found.get(found.size() - 1).digest(), table.name());
+        assertEquals(sound, found.getLast().digest(), table.name());
       }
       assertEquals(5, sums.taken(), "of META and CATALOG");
     }

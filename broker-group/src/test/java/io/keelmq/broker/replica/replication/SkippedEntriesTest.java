@@ -19,11 +19,10 @@ class SkippedEntriesTest {
     var self = new AtomicBoolean();
     var other = new AtomicBoolean(true);
     Iterator entries =
-        iterator(
-            () -> {
-              self.set(passOver.getAsBoolean());
-              other.set(CompletableFuture.supplyAsync(passOver::getAsBoolean).join());
-            });
+        iterator(() -> {
+          self.set(passOver.getAsBoolean());
+          other.set(CompletableFuture.supplyAsync(passOver::getAsBoolean).join());
+        });
 
     assertFalse(passOver.getAsBoolean());
     passOver.leave(entries);

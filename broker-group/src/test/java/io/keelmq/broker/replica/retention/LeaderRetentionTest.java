@@ -105,12 +105,11 @@ class LeaderRetentionTest {
     return replica
         .log()
         .entry(run.logIndex())
-        .map(
-            entry -> {
-              byte[] record = new byte[run.bytes()];
-              entry.slice(run.position(), run.bytes()).get(record);
-              return new String(record, 1, record.length - 1, StandardCharsets.UTF_8);
-            });
+        .map(entry -> {
+          byte[] record = new byte[run.bytes()];
+          entry.slice(run.position(), run.bytes()).get(record);
+          return new String(record, 1, record.length - 1, StandardCharsets.UTF_8);
+        });
   }
 
   private static void assertBodies(RaftReplica replica, int messages) {
@@ -216,13 +215,12 @@ class LeaderRetentionTest {
   @Test
   void relocatesWhileDisksAreLowAndSendsAreRefused() throws Exception {
     try (var cluster =
-        begin(
-            options ->
-                SnapshotCluster.smallSegments(options)
-                    .withRetention(
-                        RetentionPolicy.DEFAULT
-                            .with(0, 0, 0, Duration.ZERO)
-                            .withRest(Duration.ofMillis(50))))) {
+        begin(options ->
+            SnapshotCluster.smallSegments(options)
+                .withRetention(
+                    RetentionPolicy.DEFAULT
+                        .with(0, 0, 0, Duration.ZERO)
+                        .withRest(Duration.ofMillis(50))))) {
       fill(cluster, 10);
       long last = runs(cluster.group.leader(), KEPT).get(9).logIndex();
       cluster.group.awaitApplied(cluster.group.leader().state().applied().index());
@@ -283,14 +281,13 @@ class LeaderRetentionTest {
     // snapshots, during which the first leader could copy them all.
     var ready = new AtomicBoolean();
     try (var cluster =
-        begin(
-            options ->
-                hurried(options)
-                    .withRetention(
-                        RetentionPolicy.DEFAULT
-                            .with(8, 0, 0, Duration.ZERO)
-                            .withAllowed(state -> ready.get())
-                            .withRest(Duration.ofMillis(50))))) {
+        begin(options ->
+            hurried(options)
+                .withRetention(
+                    RetentionPolicy.DEFAULT
+                        .with(8, 0, 0, Duration.ZERO)
+                        .withAllowed(state -> ready.get())
+                        .withRest(Duration.ofMillis(50))))) {
       fill(cluster, 10);
       cluster.group.awaitApplied(cluster.group.leader().state().applied().index());
       for (var replica : cluster.group.replicas()) {
@@ -301,10 +298,9 @@ class LeaderRetentionTest {
       for (int i = 0; i < 3; i++) {
         String leader = cluster.group.leaderNode();
         var replica = cluster.group.replica(leader);
-        cluster.group.until(
-            () ->
-                ReplicaCluster.metric(replica, "keelmq_relocated_rows_total") > 0
-                    || !replica.leadership().isLeader());
+        cluster.group.until(() ->
+            ReplicaCluster.metric(replica, "keelmq_relocated_rows_total") > 0
+                || !replica.leadership().isLeader());
         if (ReplicaCluster.metric(replica, "keelmq_relocated_rows_total") > 0) {
           copied.add(leader);
         }
@@ -326,17 +322,15 @@ class LeaderRetentionTest {
   void nothingIsProposedThatTheGroupDoesNotUnderstand() throws Exception {
     var asked = new AtomicInteger();
     try (var cluster =
-        beginBefore(
-            options ->
-                SnapshotCluster.smallSegments(options)
-                    .withRetention(
-                        RetentionPolicy.DEFAULT
-                            .withRest(Duration.ofMillis(50))
-                            .withAllowed(
-                                state -> {
-                                  asked.incrementAndGet();
-                                  return RetentionPolicy.DEFAULT.allowed().test(state);
-                                })))) {
+        beginBefore(options ->
+            SnapshotCluster.smallSegments(options)
+                .withRetention(
+                    RetentionPolicy.DEFAULT
+                        .withRest(Duration.ofMillis(50))
+                        .withAllowed(state -> {
+                          asked.incrementAndGet();
+                          return RetentionPolicy.DEFAULT.allowed().test(state);
+                        })))) {
       fill(cluster, 5);
       var leader = cluster.group.leader();
       assertTrue(!leader.state().features().allows(Feature.RETENTION_BY_SIZE));
@@ -380,15 +374,14 @@ class LeaderRetentionTest {
 
       for (var replica : cluster.group.replicas()) {
         long id = replica.state().topic(TOPIC).orElseThrow().id();
-        cluster.group.until(
-            () ->
-                replica.state().bounds(id, 0).firstOffset() > 300
-                    && replica.status().logFirstIndex() > 300);
+        cluster.group.until(() ->
+            replica.state().bounds(id, 0).firstOffset() > 300
+                && replica.status().logFirstIndex() > 300);
       }
       var leader = cluster.group.leader();
       List<StoredRun> left = runs(leader, TOPIC);
-      assertEquals(sent - 1, left.get(left.size() - 1).firstOffset(), "what is not sealed stays");
-      assertTrue(body(leader, left.get(left.size() - 1)).isPresent());
+      assertEquals(sent - 1, left.getLast().firstOffset(), "what is not sealed stays");
+      assertTrue(body(leader, left.getLast()).isPresent());
       cluster.group.awaitApplied(leader.state().applied().index());
       cluster.group.commonState();
     }
@@ -419,17 +412,15 @@ class LeaderRetentionTest {
   void nothingThatIsYoungGoesForWantOfDisk() throws Exception {
     var asked = new AtomicInteger();
     try (var cluster =
-        begin(
-            options -> {
-              var full = onFullDisk(options, Duration.ofHours(1));
-              return full.withRetention(
-                  full.retention()
-                      .withAllowed(
-                          state -> {
-                            asked.incrementAndGet();
-                            return RetentionPolicy.DEFAULT.allowed().test(state);
-                          }));
-            })) {
+        begin(options -> {
+          var full = onFullDisk(options, Duration.ofHours(1));
+          return full.withRetention(
+              full.retention()
+                  .withAllowed(state -> {
+                    asked.incrementAndGet();
+                    return RetentionPolicy.DEFAULT.allowed().test(state);
+                  }));
+        })) {
       cluster.send(200);
       int before = asked.get();
       cluster.group.until(() -> asked.get() > before + 5);

@@ -127,12 +127,11 @@ class RowLedgerModelTest {
             Collectors.groupingBy(
                 row -> Map.entry(row.topicId(), row.queue()),
                 Collectors.summingLong(BodyRow::bytes)))
-        .forEach(
-            (queue, bytes) ->
-                assertEquals(
-                    Optional.of(bytes),
-                    replica.ledger.queue(queue.getKey(), queue.getValue()).map(Tally::bytes),
-                    "seed " + seed));
+        .forEach((queue, bytes) ->
+            assertEquals(
+                Optional.of(bytes),
+                replica.ledger.queue(queue.getKey(), queue.getValue()).map(Tally::bytes),
+                "seed " + seed));
 
     var found = new ArrayList<BodyRow>();
     var old = new OldRows(replica.ledger, replica.store.committed());

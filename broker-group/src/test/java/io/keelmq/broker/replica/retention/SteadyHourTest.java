@@ -50,9 +50,8 @@ class SteadyHourTest {
       Map<String, Long> earlier = runAThird(replica);
       Map<String, Long> later = runAThird(replica);
 
-      later.forEach(
-          (what, count) ->
-              assertTrue(count <= earlier.get(what), what + ": " + earlier + ", then " + later));
+      later.forEach((what, count) ->
+          assertTrue(count <= earlier.get(what), what + ": " + earlier + ", then " + later));
     }
   }
 

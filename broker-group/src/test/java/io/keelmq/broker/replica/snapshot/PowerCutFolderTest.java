@@ -34,13 +34,12 @@ class PowerCutFolderTest {
     }
     disk.forceDirectory(all.resolve("0"));
     var renames =
-        new FutureTask<Boolean>(
-            () -> {
-              for (int i = 0; i < RENAMES; i++) {
-                Files.move(all.resolve("" + i), all.resolve("" + (i + 1)));
-              }
-              return true;
-            });
+        new FutureTask<Boolean>(() -> {
+          for (int i = 0; i < RENAMES; i++) {
+            Files.move(all.resolve("" + i), all.resolve("" + (i + 1)));
+          }
+          return true;
+        });
 
     new Thread(renames).start();
     while (!renames.isDone()) {

@@ -120,18 +120,17 @@ class AccessCallsTest {
 
     var admin = AdminGrpc.newFutureStub(admin().getChannel());
     IntStream.range(0, 4)
-        .mapToObj(
-            i ->
-                admin.changeAccess(
-                    request()
-                        .setPutRules(
-                            Rules.newBuilder()
-                                .setUser("anna")
-                                .addRules(
-                                    AccessRule.newBuilder()
-                                        .setResource("Topic:t" + i)
-                                        .addActions(Action.PUB)))
-                        .build()))
+        .mapToObj(i ->
+            admin.changeAccess(
+                request()
+                    .setPutRules(
+                        Rules.newBuilder()
+                            .setUser("anna")
+                            .addRules(
+                                AccessRule.newBuilder()
+                                    .setResource("Topic:t" + i)
+                                    .addActions(Action.PUB)))
+                    .build()))
         .toList()
         .forEach(cluster::await);
 

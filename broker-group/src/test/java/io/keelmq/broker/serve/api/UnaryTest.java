@@ -174,24 +174,22 @@ class UnaryTest {
         1, cluster.admin(0).listTopics(ListTopicsRequest.getDefaultInstance()).getTopicsCount());
     assertEquals(
         Code.TOPIC_EXISTS,
-        error(
-                () ->
-                    cluster
-                        .admin(1)
-                        .createTopic(
-                            CreateTopicRequest.newBuilder()
-                                .setTopic(Topic.newBuilder().setTopic("a").setQueues(2))
-                                .build()))
+        error(() ->
+                cluster
+                    .admin(1)
+                    .createTopic(
+                        CreateTopicRequest.newBuilder()
+                            .setTopic(Topic.newBuilder().setTopic("a").setQueues(2))
+                            .build()))
             .getCode());
 
     cluster.admin(1).deleteTopic(DeleteTopicRequest.newBuilder().setTopic("a").build());
 
     ErrorDetail gone =
-        error(
-            () ->
-                cluster
-                    .admin(1)
-                    .describeTopic(DescribeTopicRequest.newBuilder().setTopic("a").build()));
+        error(() ->
+            cluster
+                .admin(1)
+                .describeTopic(DescribeTopicRequest.newBuilder().setTopic("a").build()));
     assertEquals(Code.TOPIC_NOT_FOUND, gone.getCode());
     assertEquals("n0", gone.getLeaderNode());
   }
@@ -325,12 +323,8 @@ class UnaryTest {
     assertEquals(Code.NOT_INITIALIZED, error(() -> cluster.streams(0).send(send("m"))).getCode());
     assertEquals(
         Code.NOT_INITIALIZED,
-        error(
-                () ->
-                    cluster
-                        .streams(0)
-                        .read(ReadRequest.newBuilder().setTopic("t").build())
-                        .hasNext())
+        error(() ->
+                cluster.streams(0).read(ReadRequest.newBuilder().setTopic("t").build()).hasNext())
             .getCode());
     assertEquals(
         ReplicaRole.UNINITIALIZED,

@@ -130,15 +130,11 @@ class BrokerGroupRemovalTest {
 
     assertInvalid(this::add);
     assertInvalid(() -> create("u"));
-    assertInvalid(
-        () ->
-            cluster
-                .admin(0)
-                .drainBrokerGroup(
-                    DrainBrokerGroupRequest.newBuilder()
-                        .setBrokerGroup("g1")
-                        .setUndo(true)
-                        .build()));
+    assertInvalid(() ->
+        cluster
+            .admin(0)
+            .drainBrokerGroup(
+                DrainBrokerGroupRequest.newBuilder().setBrokerGroup("g1").setUndo(true).build()));
     assertTrue(remove("g1", false).getRemoved());
   }
 

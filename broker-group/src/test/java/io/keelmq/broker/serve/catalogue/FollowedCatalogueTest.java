@@ -199,13 +199,12 @@ class FollowedCatalogueTest {
     Topic moved = first.state().topic("old").orElseThrow();
     assertEquals(6, moved.queues());
     assertEquals(2, heads("old", "g0"));
-    before.forEach(
-        (id, stored) -> {
-          SendResponse again = send("old", id);
-          assertTrue(again.getDuplicate(), id);
-          assertEquals(stored.getQueue(), again.getQueue());
-          assertEquals(stored.getOffset(), again.getOffset());
-        });
+    before.forEach((id, stored) -> {
+      SendResponse again = send("old", id);
+      assertTrue(again.getDuplicate(), id);
+      assertEquals(stored.getQueue(), again.getQueue());
+      assertEquals(stored.getOffset(), again.getOffset());
+    });
     var groups = new HashSet<String>();
     for (int i = 0; i < 40; i++) {
       SendResponse sent = send("old", "n" + i);

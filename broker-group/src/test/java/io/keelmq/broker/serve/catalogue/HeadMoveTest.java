@@ -315,13 +315,12 @@ class HeadMoveTest {
   void consumerGroupsBeginAtTheStartOfTheNewQueue() {
     var run = new Run(7, Fault.NONE);
     run.faulty = false;
-    run.groups.forEach(
-        group ->
-            group.apply(
-                TestCommands.createConsumerGroup(
-                    "billing",
-                    new io.keelmq.broker.state.model.ConsumerGroupSettings(
-                        io.keelmq.broker.state.model.ConsumptionKind.LEASE, false, 3, true))));
+    run.groups.forEach(group ->
+        group.apply(
+            TestCommands.createConsumerGroup(
+                "billing",
+                new io.keelmq.broker.state.model.ConsumerGroupSettings(
+                    io.keelmq.broker.state.model.ConsumptionKind.LEASE, false, 3, true))));
     Spread now = run.spread();
     StateScript from = run.groups.get(GROUPS.indexOf(now.groupOf(1).orElseThrow()));
     StateScript.expect(Reply.Done.class, from.apply(TestCommands.subscribeGroup("billing", TOPIC)));

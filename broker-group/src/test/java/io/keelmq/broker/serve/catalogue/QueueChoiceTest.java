@@ -41,11 +41,10 @@ class QueueChoiceTest {
     groups.admin().alterTopic(change.toBuilder().setQueues(3).build());
     groups.admin().alterTopic(change.toBuilder().addGroups("g1").build());
 
-    groups.cluster.runUntil(
-        () -> {
-          TopicLayout layout = groups.cluster.context(2).groups().topic(name).orElseThrow();
-          return layout.openQueuesOf("g1").size() == 3 && layout.brokerChoosesQueue();
-        });
+    groups.cluster.runUntil(() -> {
+      TopicLayout layout = groups.cluster.context(2).groups().topic(name).orElseThrow();
+      return layout.openQueuesOf("g1").size() == 3 && layout.brokerChoosesQueue();
+    });
     assertTrue(groups.second.state().topic(name).orElseThrow().brokerChoosesQueue());
   }
 

@@ -84,7 +84,7 @@ class ArchivedFifoTest {
     var refusal = assertThrows(StatusRuntimeException.class, change::get);
     assertTrue(refusal.getMessage().contains("the store is down"), refusal::getMessage);
     cluster.advance(OUTAGE);
-    var unused = change.get();
+    var _ = change.get();
   }
 
   private void beginOutage() {
@@ -100,7 +100,7 @@ class ArchivedFifoTest {
             .setMessageGroup(body.substring(0, 1))
             .setBody(ByteString.copyFromUtf8(body));
     var request = SendRequest.newBuilder().setClientId("p").setTopic("t").setMessage(message);
-    var unused = cluster.streams(0).send(request.build());
+    var _ = cluster.streams(0).send(request.build());
   }
 
   private TestConsumer open() {

@@ -86,19 +86,18 @@ class ConsumeBoundsTest {
 
     long mostOfIdle = 2 * DeliveryPlanner.MAX_UNSENT_BYTES / BIG + 4;
     var got = new AtomicLong();
-    cluster.runUntil(
-        () -> {
-          while (reading.waitingEvents() > 0) {
-            ConsumeResponse event = reading.response();
-            if (event.hasDelivery()) {
-              Delivery delivery = event.getDelivery();
-              got.addAndGet(TestConsumer.messages(delivery));
-              reading.ack(delivery);
-              reading.credit(TestConsumer.messages(delivery));
-            }
-          }
-          return cluster.stats(0).deliveredMessages.sum() >= 200 && 200 - got.get() <= mostOfIdle;
-        });
+    cluster.runUntil(() -> {
+      while (reading.waitingEvents() > 0) {
+        ConsumeResponse event = reading.response();
+        if (event.hasDelivery()) {
+          Delivery delivery = event.getDelivery();
+          got.addAndGet(TestConsumer.messages(delivery));
+          reading.ack(delivery);
+          reading.credit(TestConsumer.messages(delivery));
+        }
+      }
+      return cluster.stats(0).deliveredMessages.sum() >= 200 && 200 - got.get() <= mostOfIdle;
+    });
 
     assertTrue(
         cluster.stats(0).undeliveredBytes.sum()
@@ -119,10 +118,9 @@ class ConsumeBoundsTest {
       one.credit(100_000);
       idle.add(one);
       assertTrue(idle.size() < 400, "consumers " + idle.size());
-      cluster.runUntil(
-          () ->
-              cluster.stats(0).deliveredMessages.sum() > before
-                  || cluster.stats(0).undeliveredBytes.sum() >= deliveriesBytes);
+      cluster.runUntil(() ->
+          cluster.stats(0).deliveredMessages.sum() > before
+              || cluster.stats(0).undeliveredBytes.sum() >= deliveriesBytes);
     }
     var reading = TestConsumer.open(connect(sockets), consumer("reading", "g", "t"), 500);
 

@@ -171,7 +171,7 @@ class ConsumeTest {
   }
 
   private static String lastOf(List<String> bodies) {
-    return bodies.get(bodies.size() - 1);
+    return bodies.getLast();
   }
 
   @Test

@@ -81,18 +81,17 @@ class FilterModelTest {
     long seed = Seeds.one(1);
     String found =
         IntStream.range(0, 20)
-            .mapToObj(
-                run -> {
-                  var play = new FilterPlay(seed + run, fifo, tables -> new Losing(tables, fault));
-                  play.lies = lies;
-                  try {
-                    play.play(STEPS);
-                    play.drain();
-                    return "";
-                  } catch (AssertionError | RuntimeException fails) {
-                    return fails.toString();
-                  }
-                })
+            .mapToObj(run -> {
+              var play = new FilterPlay(seed + run, fifo, tables -> new Losing(tables, fault));
+              play.lies = lies;
+              try {
+                play.play(STEPS);
+                play.drain();
+                return "";
+              } catch (AssertionError | RuntimeException fails) {
+                return fails.toString();
+              }
+            })
             .filter(one -> !one.isEmpty())
             .findFirst()
             .orElse("");

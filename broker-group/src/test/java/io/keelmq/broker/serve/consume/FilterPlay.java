@@ -338,15 +338,13 @@ final class FilterPlay {
       messages += lease.offsets().size();
       lease
           .offsets()
-          .forEach(
-              offset -> {
-                assertTrue(wants(next.filter(), offset), next.filter() + " got " + offset);
-                assertTrue(!acked.contains(offset), offset + " is delivered after it was done");
-                assertTrue(
-                    !skipped.contains(offset), offset + " is delivered after it was skipped");
-                assertInOrder(offset, lease.offsets());
-                delivered.merge(sent.get((int) offset).messageGroup(), offset, Math::max);
-              });
+          .forEach(offset -> {
+            assertTrue(wants(next.filter(), offset), next.filter() + " got " + offset);
+            assertTrue(!acked.contains(offset), offset + " is delivered after it was done");
+            assertTrue(!skipped.contains(offset), offset + " is delivered after it was skipped");
+            assertInOrder(offset, lease.offsets());
+            delivered.merge(sent.get((int) offset).messageGroup(), offset, Math::max);
+          });
       leased.add(new Leased(lease.id(), lease.offsets(), next.filter()));
       count("leased");
     }
@@ -439,21 +437,20 @@ final class FilterPlay {
     OffsetSet all = OffsetSet.range(0, sent.size());
     OffsetSet out = script.view.outstanding(group(), topic(), 0, 0, all);
     all.minus(out)
-        .forEach(
-            offset -> {
-              if (!acked.contains(offset) && !deadLetters.contains(offset) && skipped.add(offset)) {
-                for (GroupFilter filter : filters()) {
-                  assertTrue(
-                      !wants(filter.text(), offset),
-                      "offset %d (%s) is lost, and %s wants it"
-                          .formatted(offset, sent.get((int) offset), filter));
-                }
-                assertTrue(
-                    !isNewest() || everUnclaimed.contains(offset) || wasWanted(offset),
-                    offset + " is skipped, and was not kept for a new filter");
-                count("skipped");
-              }
-            });
+        .forEach(offset -> {
+          if (!acked.contains(offset) && !deadLetters.contains(offset) && skipped.add(offset)) {
+            for (GroupFilter filter : filters()) {
+              assertTrue(
+                  !wants(filter.text(), offset),
+                  "offset %d (%s) is lost, and %s wants it"
+                      .formatted(offset, sent.get((int) offset), filter));
+            }
+            assertTrue(
+                !isNewest() || everUnclaimed.contains(offset) || wasWanted(offset),
+                offset + " is skipped, and was not kept for a new filter");
+            count("skipped");
+          }
+        });
     StateRecords.Cursor cursor = script.view.cursor(group(), topic(), 0).orElseThrow();
     long waiting =
         script.view.waiting(group(), topic(), 0).stream()

@@ -78,11 +78,10 @@ class GroupFiltersTest {
 
   private void take(TestConsumer consumer, int count, String tag) {
     var taker = new Taker(consumer, count, tag);
-    cluster.runUntil(
-        () -> {
-          taker.takeWaiting();
-          return taker.isDone();
-        });
+    cluster.runUntil(() -> {
+      taker.takeWaiting();
+      return taker.isDone();
+    });
   }
 
   /**
@@ -215,11 +214,10 @@ class GroupFiltersTest {
         IntStream.range(0, 5)
             .mapToObj(tag -> new Taker(consumers.get(tag), 20_000, "t" + tag))
             .toList();
-    cluster.runUntil(
-        () -> {
-          takers.forEach(Taker::takeWaiting);
-          return takers.stream().allMatch(Taker::isDone);
-        });
+    cluster.runUntil(() -> {
+      takers.forEach(Taker::takeWaiting);
+      return takers.stream().allMatch(Taker::isDone);
+    });
 
     cluster.runUntil(() -> cursor().nextOffset() == 100_000 && cursor().batches() == 0);
     assertEquals(0, cursor().waiting() + cursor().unclaimed() + cursor().skipped());

@@ -98,6 +98,6 @@ class HeldLeasesTest {
     List<LeaseRef> leases = held.leases();
 
     assertEquals(ConsumeChecks.MAX_HELD, leases.size());
-    assertEquals(lease(2 * ConsumeChecks.MAX_HELD - 1), leases.get(leases.size() - 1));
+    assertEquals(lease(2 * ConsumeChecks.MAX_HELD - 1), leases.getLast());
   }
 }

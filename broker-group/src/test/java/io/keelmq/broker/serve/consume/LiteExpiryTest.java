@@ -199,12 +199,11 @@ class LiteExpiryTest {
   private void send(String... names) {
     List<Message> messages =
         Stream.of(names)
-            .map(
-                name ->
-                    Message.newBuilder()
-                        .setMessageGroup(name)
-                        .setBody(ByteString.copyFromUtf8(name))
-                        .build())
+            .map(name ->
+                Message.newBuilder()
+                    .setMessageGroup(name)
+                    .setBody(ByteString.copyFromUtf8(name))
+                    .build())
             .toList();
     producer.publish(++sequence, ApiCluster.run(TOPIC, 0, messages));
     assertEquals(Code.OK, producer.receipt().getCode());

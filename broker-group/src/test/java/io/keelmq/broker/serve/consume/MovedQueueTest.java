@@ -90,13 +90,12 @@ class MovedQueueTest {
     cluster
         .admin(0)
         .alterTopic(AlterTopicRequest.newBuilder().setTopic("t").addGroups("g1").build());
-    cluster.runUntil(
-        () ->
-            second
-                .state()
-                .topic("t")
-                .filter(topic -> topic.ownQueues().equals(List.of(1)) && topic.takes(1))
-                .isPresent());
+    cluster.runUntil(() ->
+        second
+            .state()
+            .topic("t")
+            .filter(topic -> topic.ownQueues().equals(List.of(1)) && topic.takes(1))
+            .isPresent());
   }
 
   /** Goal: the later messages of a message group wait, although they are in another group. */
@@ -353,10 +352,9 @@ class MovedQueueTest {
 
     TestConsumer later = open("g1", "later");
 
-    cluster.runUntil(
-        () ->
-            explainFirstInSecondGroup()
-                .startsWith("Its whole queue waits for queue 0 of broker group g0"));
+    cluster.runUntil(() ->
+        explainFirstInSecondGroup()
+            .startsWith("Its whole queue waits for queue 0 of broker group g0"));
     cluster.group.elect(0);
     assertEquals(List.of("a"), bodies(later.delivery()));
   }

@@ -35,11 +35,10 @@ class FairnessTest {
       cluster.group.pauseApply(true);
       IntStream.rangeClosed(1, BATCHES)
           .forEach(sequence -> busy.publish(sequence, ApiCluster.run("t", 0, BODY)));
-      cluster.runUntil(
-          () ->
-              cluster.context(0).memory().share(MemoryUse.BATCHES).usedBytes()
-                      >= (long) BATCHES * BODY.length()
-                  && cluster.group.mostQueued() >= inTheLog);
+      cluster.runUntil(() ->
+          cluster.context(0).memory().share(MemoryUse.BATCHES).usedBytes()
+                  >= (long) BATCHES * BODY.length()
+              && cluster.group.mostQueued() >= inTheLog);
       cluster.group.pauseApply(false);
 
       for (int i = 0; i < BATCHES; i++) {

@@ -179,34 +179,31 @@ class HeldTest {
         code(() -> cluster.streams(1).send(send("deals", "m").setDeliverAtMillis(5).build())));
     assertEquals(
         Code.ILLEGAL_DELIVERY_TIME,
-        code(
-            () ->
-                cluster
-                    .streams(1)
-                    .send(
-                        send("later", "m")
-                            .setDeliverAtMillis(in(Limits.MAX_DELAY_MILLIS + 60_000))
-                            .build())));
+        code(() ->
+            cluster
+                .streams(1)
+                .send(
+                    send("later", "m")
+                        .setDeliverAtMillis(in(Limits.MAX_DELAY_MILLIS + 60_000))
+                        .build())));
     assertEquals(
         Code.ILLEGAL_DELIVERY_TIME,
         code(() -> cluster.streams(1).send(send("later", "m").setDeliverAtMillis(-1).build())));
     assertEquals(
         Code.INVALID_ARGUMENT,
-        code(
-            () ->
-                cluster
-                    .streams(1)
-                    .send(send("later", "m").setHalf(true).setDeliverAtMillis(5).build())));
+        code(() ->
+            cluster
+                .streams(1)
+                .send(send("later", "m").setHalf(true).setDeliverAtMillis(5).build())));
     assertEquals(
         Code.INVALID_ARGUMENT, code(() -> cluster.streams(0).endTransaction(end("soon", true))));
     String id = half("m1");
     assertEquals(
         Code.INVALID_ARGUMENT,
-        code(
-            () ->
-                cluster
-                    .streams(0)
-                    .recall(RecallRequest.newBuilder().setTopic("deals").setHeldId(id).build())));
+        code(() ->
+            cluster
+                .streams(0)
+                .recall(RecallRequest.newBuilder().setTopic("deals").setHeldId(id).build())));
     var producer = TestProducer.open(cluster.asyncStreams(1), "p", 0);
     producer.opened();
     producer.publish(1, run("plain", 0, "a").toBuilder().setHalf(true).build());
@@ -311,7 +308,7 @@ class HeldTest {
       assertTrue(page.size() <= 2, "an answer has 2 MiB of records at most");
       seen += page.size();
       answers++;
-      after = page.get(page.size() - 1).getHeldId();
+      after = page.getLast().getHeldId();
     }
 
     assertEquals(5, seen);

@@ -85,11 +85,10 @@ class PublishTest {
       producer.publish(1, run("t", 0, "a".repeat(100_000)));
 
       var others = new AtomicInteger();
-      sockets.runUntil(
-          () -> {
-            sockets.streams(0).send(message("m" + others.incrementAndGet()));
-            return producer.hasAnswer();
-          });
+      sockets.runUntil(() -> {
+        sockets.streams(0).send(message("m" + others.incrementAndGet()));
+        return producer.hasAnswer();
+      });
 
       assertTrue(producer.next().response().hasBusy());
     }

@@ -185,14 +185,13 @@ class TransactionChecksTest {
     var reported = new CompletableFuture<Effect.CheckTransaction>();
     group
         .replica(0)
-        .onApplied(
-            effects -> {
-              for (Effect effect : effects) {
-                if (effect instanceof Effect.CheckTransaction check && check.held().equals(id)) {
-                  reported.complete(check);
-                }
-              }
-            });
+        .onApplied(effects -> {
+          for (Effect effect : effects) {
+            if (effect instanceof Effect.CheckTransaction check && check.held().equals(id)) {
+              reported.complete(check);
+            }
+          }
+        });
     group.passTime(Limits.CHECK_INTERVAL_MILLIS);
     group.apply(TestCommands.advanceTime());
     return Objects.requireNonNull(reported.getNow(null), "no check is due");
@@ -205,7 +204,7 @@ class TransactionChecksTest {
         TestCommands.sendMessages(TestCommands.producerSequence("p", 0, sequence), List.of(run)),
         records.asReadOnlyByteBuffer());
     var held = group.state().held(topicId, Optional.empty(), 1_000);
-    return held.get(held.size() - 1).id();
+    return held.getLast().id();
   }
 
   private void report(Effect.CheckTransaction check) {

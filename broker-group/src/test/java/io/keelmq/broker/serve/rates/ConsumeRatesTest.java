@@ -81,12 +81,11 @@ class ConsumeRatesTest {
         Math.min(batch, Math.min(rate.messagesInTurn(), Math.max(1, rate.bytesInTurn() / 1_000)));
     broker
         .await("bank", messages, messages * 1_000, 1_000)
-        .thenAccept(
-            passes -> {
-              count[0] += passes ? messages : 0;
-              delivered.merge(world.nowNanos(), passes ? messages : 0, Long::sum);
-              world.after(pauseMillis * 1_000_000, () -> next(broker, batch, pauseMillis, count));
-            });
+        .thenAccept(passes -> {
+          count[0] += passes ? messages : 0;
+          delivered.merge(world.nowNanos(), passes ? messages : 0, Long::sum);
+          world.after(pauseMillis * 1_000_000, () -> next(broker, batch, pauseMillis, count));
+        });
   }
 
   private void consumeEverywhere(int consumersOfEach) {

@@ -44,7 +44,7 @@ class QueueWaitsTest {
 
   private void await(QueueWaits waits, String group, String topic) {
     var changed = new CompletableFuture<Void>();
-    var unused = changed.thenRun(() -> woken.add(group + "/" + topic));
+    var _ = changed.thenRun(() -> woken.add(group + "/" + topic));
     waits.await(
         AwaitChangeRequest.newBuilder().setConsumerGroup(group).setTopic(topic).build(), changed);
   }

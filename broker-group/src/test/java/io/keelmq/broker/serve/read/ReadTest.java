@@ -179,13 +179,12 @@ class ReadTest {
     publish(run("r", 0, "old"));
     cluster.group.passTime(60_000);
     publish(run("r", 0, "new"));
-    cluster.runUntil(
-        () -> {
-          cluster.group.passTime(60_000);
-          publish(run("r", 0, "newer"));
-          cluster.group.apply(TestCommands.advanceTime());
-          return cluster.group.state().bounds(2, 0).firstOffset() > 0;
-        });
+    cluster.runUntil(() -> {
+      cluster.group.passTime(60_000);
+      publish(run("r", 0, "newer"));
+      cluster.group.apply(TestCommands.advanceTime());
+      return cluster.group.state().bounds(2, 0).firstOffset() > 0;
+    });
     long first = cluster.group.state().bounds(2, 0).firstOffset();
 
     var reader = open(0, ReadRequest.newBuilder().setTopic("r").setFrom(offset(0)));

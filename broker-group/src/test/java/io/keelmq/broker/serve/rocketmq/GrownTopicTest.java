@@ -192,12 +192,10 @@ class GrownTopicTest {
 
     assertEquals(1, lag("g1", "audit"));
     var activity = InspectGrpc.newBlockingStub(channel("g1"));
-    cluster.runUntil(
-        () ->
-            activity.getActivity(GetActivityRequest.getDefaultInstance()).getBacklogsList().stream()
-                .anyMatch(
-                    backlog ->
-                        backlog.getConsumerGroup().equals("audit") && backlog.getLag() == 1));
+    cluster.runUntil(() ->
+        activity.getActivity(GetActivityRequest.getDefaultInstance()).getBacklogsList().stream()
+            .anyMatch(
+                backlog -> backlog.getConsumerGroup().equals("audit") && backlog.getLag() == 1));
   }
 
   @ParameterizedTest

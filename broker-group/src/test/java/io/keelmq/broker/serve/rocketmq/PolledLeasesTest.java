@@ -86,7 +86,7 @@ class PolledLeasesTest {
             0,
             Optional.empty(),
             10);
-    return leased.get(leased.size() - 1).deadlineMillis();
+    return leased.getLast().deadlineMillis();
   }
 
   /** Advances time and waits until the leases that are due have been checked. */

@@ -220,12 +220,11 @@ class SendConformanceTest {
       }
     }
     cluster.createTopic("MIXED", TopicType.MIXED, 4);
-    kinds.forEach(
-        (kind, message) ->
-            table.row(
-                kind + " message on a MIXED topic",
-                kind == TopicType.PRIORITY ? Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE : Code.OK,
-                () -> table.send("MIXED", message)));
+    kinds.forEach((kind, message) ->
+        table.row(
+            kind + " message on a MIXED topic",
+            kind == TopicType.PRIORITY ? Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE : Code.OK,
+            () -> table.send("MIXED", message)));
     table.row(
         "lite message on a NORMAL topic",
         Code.MESSAGE_PROPERTY_CONFLICT_WITH_TYPE,

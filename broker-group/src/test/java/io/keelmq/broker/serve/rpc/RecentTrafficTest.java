@@ -111,11 +111,10 @@ class RecentTrafficTest {
     Runnable sends =
         () ->
             IntStream.range(0, 50_000)
-                .forEach(
-                    i -> {
-                      traffic.stored("t" + i, 1, 0, 0);
-                      traffic.delivered("t" + i, "billing", 1, 0);
-                    });
+                .forEach(i -> {
+                  traffic.stored("t" + i, 1, 0, 0);
+                  traffic.delivered("t" + i, "billing", 1, 0);
+                });
     List<Thread> threads = Stream.generate(() -> new Thread(sends)).limit(4).toList();
 
     synchronized (traffic) {

@@ -57,13 +57,11 @@ public record DeadLetterTool(Client client, Subscription group) {
             events.stream()
                 .filter(ReadResponse::hasBatch)
                 .map(ReadResponse::getBatch)
-                .forEach(
-                    batch ->
-                        client
-                            .model()
-                            .parse(batch.getRecords())
-                            .forEach(
-                                letter -> found.accept(letter, batch.getSource().getReason()))),
+                .forEach(batch ->
+                    client
+                        .model()
+                        .parse(batch.getRecords())
+                        .forEach(letter -> found.accept(letter, batch.getSource().getReason()))),
         error -> {});
   }
 }

@@ -215,19 +215,18 @@ public final class Operator {
     client
         .trueLayout(topic)
         .groupOf(to.queue())
-        .ifPresent(
-            group -> {
-              topic.purging(to);
-              change(
-                  () -> client.anyBroker(group),
-                  AdminGrpc.getPurgeQueueMethod(),
-                  PurgeQueueRequest.newBuilder()
-                      .setTopic(topic.name())
-                      .setQueue(to.queue())
-                      .setToOffset(to.offset())
-                      .build(),
-                  () -> {});
-            });
+        .ifPresent(group -> {
+          topic.purging(to);
+          change(
+              () -> client.anyBroker(group),
+              AdminGrpc.getPurgeQueueMethod(),
+              PurgeQueueRequest.newBuilder()
+                  .setTopic(topic.name())
+                  .setQueue(to.queue())
+                  .setToOffset(to.offset())
+                  .build(),
+              () -> {});
+        });
   }
 
   /** Pauses a consumer group, and resumes it a few seconds later. */
@@ -319,13 +318,12 @@ public final class Operator {
         },
         error -> {
           client.check(NAME, error, refusals);
-          client.soon(
-              () -> {
-                openChanges--;
-                if (!List.of(refusals).contains(error.getCode())) {
-                  change(broker, method, request, done, refusals);
-                }
-              });
+          client.soon(() -> {
+            openChanges--;
+            if (!List.of(refusals).contains(error.getCode())) {
+              change(broker, method, request, done, refusals);
+            }
+          });
         });
   }
 }

@@ -41,7 +41,7 @@ final class PushPrefetcher implements Prefetcher {
 
   /** By the end of this stream, brokers notice the death of the process. */
   private void openTelemetry() {
-    var unused =
+    var _ =
         new Duplex<>(
             anyBroker(),
             MessagingServiceGrpc.getTelemetryMethod(),

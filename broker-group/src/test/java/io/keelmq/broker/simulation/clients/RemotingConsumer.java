@@ -99,12 +99,11 @@ public final class RemotingConsumer implements Member {
   }
 
   private void commit() {
-    offsets.forEach(
-        (id, offset) -> {
-          if (offset != NO_OFFSET) {
-            socket().tell(RequestCode.SET_OFFSET, fields(id));
-          }
-        });
+    offsets.forEach((id, offset) -> {
+      if (offset != NO_OFFSET) {
+        socket().tell(RequestCode.SET_OFFSET, fields(id));
+      }
+    });
   }
 
   private void take(int id) {

@@ -72,9 +72,8 @@ public final class StreamConsumer implements Member {
   private void opened() {
     if (slow
         || client.trueLayout(group.topic()).groups().stream()
-            .allMatch(
-                brokerGroup ->
-                    links.containsKey(brokerGroup) && links.get(brokerGroup).wasOpened())) {
+            .allMatch(brokerGroup ->
+                links.containsKey(brokerGroup) && links.get(brokerGroup).wasOpened())) {
       client.model().started(group);
     }
   }

@@ -23,13 +23,12 @@ public final class NameServers {
 
   /** Lets a replica report while it leads, until its broker crashes. */
   void register(SimulatedReplica replica) {
-    replica.onApplied(
-        effects -> {
-          if (replica.leadership().isLeader()
-              && (effects.isEmpty() || effects.contains(new Effect.TopicsChanged()))) {
-            report(routeOf(replica));
-          }
-        });
+    replica.onApplied(effects -> {
+      if (replica.leadership().isLeader()
+          && (effects.isEmpty() || effects.contains(new Effect.TopicsChanged()))) {
+        report(routeOf(replica));
+      }
+    });
   }
 
   private static BrokerGroupRoute routeOf(SimulatedReplica leader) {

@@ -108,27 +108,25 @@ public final class ScriptedGroup {
    * to transfer its leadership and fails.
    */
   public void lead(int node) {
-    step(
-        () -> {
-          for (SimulatedReplica replica : raft.replicas()) {
-            if (node < 0) {
-              replica.changeLeadership(SimulatedReplica.leaderless(raft.term()));
-            } else {
-              replica.follow(new RaftGroup.Elected(raft.term(), "n" + node));
-            }
-          }
-        });
+    step(() -> {
+      for (SimulatedReplica replica : raft.replicas()) {
+        if (node < 0) {
+          replica.changeLeadership(SimulatedReplica.leaderless(raft.term()));
+        } else {
+          replica.follow(new RaftGroup.Elected(raft.term(), "n" + node));
+        }
+      }
+    });
   }
 
   /** Appends a command at the leader, and returns the reply of the state machine. */
   public Reply apply(LogCommand command, ByteBuffer... records) {
     var done = new CompletableFuture<ProposalOutcome>();
     var proposal = new Proposal(Optional.empty(), command, List.of(records), done::complete);
-    step(
-        () -> {
-          raft.replicas().get(leader()).append(proposal);
-          world.runUntil(done::isDone);
-        });
+    step(() -> {
+      raft.replicas().get(leader()).append(proposal);
+      world.runUntil(done::isDone);
+    });
     return ((ProposalOutcome.Applied) done.join()).reply();
   }
 
@@ -160,14 +158,13 @@ public final class ScriptedGroup {
 
   /** While paused, requested read points are not reached and do not time out. */
   public void pauseReadPoints(boolean pause) {
-    step(
-        () -> {
-          readPointsPaused = pause;
-          if (!pause) {
-            pausedReadPoints.forEach(Runnable::run);
-            pausedReadPoints.clear();
-          }
-        });
+    step(() -> {
+      readPointsPaused = pause;
+      if (!pause) {
+        pausedReadPoints.forEach(Runnable::run);
+        pausedReadPoints.clear();
+      }
+    });
   }
 
   public void uninitialize() {
@@ -310,18 +307,17 @@ public final class ScriptedGroup {
   }
 
   void propose(SimulatedReplica replica, Proposal proposal) {
-    inWorld.execute(
-        () -> {
-          boolean leads = replica.leadership().isLeader();
-          if (leads && world.chance(overloadedPercent / 100.0)) {
-            replica.refuse(proposal, ProposalOutcome.Reason.OVERLOADED);
-          } else if (leads && diskIsFull && proposal.command().hasSendMessages()) {
-            replica.refuse(proposal, ProposalOutcome.Reason.DISK_FULL);
-          } else {
-            replica.propose(proposal);
-            mostQueued = Math.max(mostQueued, queued());
-          }
-        });
+    inWorld.execute(() -> {
+      boolean leads = replica.leadership().isLeader();
+      if (leads && world.chance(overloadedPercent / 100.0)) {
+        replica.refuse(proposal, ProposalOutcome.Reason.OVERLOADED);
+      } else if (leads && diskIsFull && proposal.command().hasSendMessages()) {
+        replica.refuse(proposal, ProposalOutcome.Reason.DISK_FULL);
+      } else {
+        replica.propose(proposal);
+        mostQueued = Math.max(mostQueued, queued());
+      }
+    });
   }
 
   void readPoint(Runnable request) {

@@ -98,10 +98,9 @@ public final class Model {
   public Sent find(String id, ByteString body) {
     return Optional.ofNullable(messages.get(id))
         .filter(sent -> sent.toMessage().getBody().equals(body))
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "no application has sent " + id + " with " + body.toStringUtf8()));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "no application has sent " + id + " with " + body.toStringUtf8()));
   }
 
   /** Finds the messages in the records of a run. */

@@ -44,12 +44,11 @@ public final class ModelTopic {
 
   /** An operator deletes the messages of a queue before this one, so no group is owed them. */
   public void purging(Place to) {
-    messages.forEach(
-        it ->
-            it.purged |=
-                it.place
-                    .filter(at -> at.queue() == to.queue() && at.offset() < to.offset())
-                    .isPresent());
+    messages.forEach(it ->
+        it.purged |=
+            it.place
+                .filter(at -> at.queue() == to.queue() && at.offset() < to.offset())
+                .isPresent());
   }
 
   int queues() {

@@ -12,15 +12,12 @@ final class OthersPassHeld implements Check {
   public Optional<String> missing(Model model, Stage stage) {
     return model.subscriptions.stream()
         .filter(group -> stage == Stage.HOLDING)
-        .flatMap(
-            group ->
-                group
-                    .open()
-                    .filter(message -> !group.isBlocked(message))
-                    .map(
-                        message ->
-                            "%s does not get %s while it holds another message"
-                                .formatted(group, message)))
+        .flatMap(group ->
+            group
+                .open()
+                .filter(message -> !group.isBlocked(message))
+                .map(message ->
+                    "%s does not get %s while it holds another message".formatted(group, message)))
         .findFirst();
   }
 }

@@ -91,11 +91,10 @@ public final class Sent {
    */
   boolean isBefore(Place other) {
     return place
-        .filter(
-            own ->
-                own.queue() == other.queue()
-                    ? own.offset() < other.offset()
-                    : topic.queues() == 1 && own.queue() < other.queue())
+        .filter(own ->
+            own.queue() == other.queue()
+                ? own.offset() < other.offset()
+                : topic.queues() == 1 && own.queue() < other.queue())
         .isPresent();
   }
 

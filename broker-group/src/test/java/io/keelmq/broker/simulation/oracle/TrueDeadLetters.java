@@ -67,14 +67,13 @@ public final class TrueDeadLetters {
     return letters.entrySet().stream()
         .filter(letter -> !isDeserved(letter.getKey(), letter.getValue()))
         .findFirst()
-        .map(
-            letter ->
-                "%s %s, and is a dead letter after %d calls of the listener: %s"
-                    .formatted(
-                        letter.getKey(),
-                        fates.get(letter.getKey()),
-                        calls.getOrDefault(letter.getKey(), 0),
-                        letter.getValue()));
+        .map(letter ->
+            "%s %s, and is a dead letter after %d calls of the listener: %s"
+                .formatted(
+                    letter.getKey(),
+                    fates.get(letter.getKey()),
+                    calls.getOrDefault(letter.getKey(), 0),
+                    letter.getValue()));
   }
 
   /** A message of that fate that has not come to its end. */
@@ -83,10 +82,9 @@ public final class TrueDeadLetters {
         .filter(sent -> List.of(among).contains(sent.getValue()))
         .filter(sent -> !succeeded.contains(sent.getKey()) && !letters.containsKey(sent.getKey()))
         .findFirst()
-        .map(
-            sent ->
-                "%s %s, and is neither done nor a dead letter"
-                    .formatted(sent.getKey(), sent.getValue()));
+        .map(sent ->
+            "%s %s, and is neither done nor a dead letter"
+                .formatted(sent.getKey(), sent.getValue()));
   }
 
   private boolean isDeserved(Sent message, DeadLetterReason reason) {

@@ -19,9 +19,8 @@ final class TrueQueues implements Check {
     return model.topics.stream()
         .filter(topic -> reported.getOrDefault(topic.name(), 0) != topic.queues())
         .findFirst()
-        .map(
-            topic ->
-                "topic %s has %s queues, expected %d"
-                    .formatted(topic.name(), reported.get(topic.name()), topic.queues()));
+        .map(topic ->
+            "topic %s has %s queues, expected %d"
+                .formatted(topic.name(), reported.get(topic.name()), topic.queues()));
   }
 }

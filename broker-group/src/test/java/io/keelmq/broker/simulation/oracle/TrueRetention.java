@@ -26,9 +26,8 @@ final class TrueRetention implements Check {
     return reported.entrySet().stream()
         .filter(queue -> queue.getValue() != wanted)
         .findFirst()
-        .map(
-            queue ->
-                "dead letter queue %d has retention %d ms, expected %d"
-                    .formatted(queue.getKey(), queue.getValue(), wanted));
+        .map(queue ->
+            "dead letter queue %d has retention %d ms, expected %d"
+                .formatted(queue.getKey(), queue.getValue(), wanted));
   }
 }

@@ -73,9 +73,8 @@ public final class TrueTimers {
   private void judge(Optional<Change> timer, Change next, List<String> wrong) {
     // If the change came after the due time, either of them can have been first.
     Optional<Change> removed =
-        timer.filter(
-            its ->
-                next.answeredMillis() < its.dueMillis() || !deliveries.containsKey(its.message()));
+        timer.filter(its ->
+            next.answeredMillis() < its.dueMillis() || !deliveries.containsKey(its.message()));
     if (removed.isPresent()) {
       expectEnd(removed.get(), List.of(next.cancels() ? Ending.CANCELLED : Ending.REPLACED), wrong);
     } else {

@@ -59,10 +59,8 @@ final class ClientEnd<Q, R> extends ClientCall<Q, R> {
       return;
     }
     Optional<Deadline> deadline = deadline();
-    deadline.ifPresent(
-        due ->
-            host.after(
-                due.timeRemaining(TimeUnit.NANOSECONDS), () -> abort(Status.DEADLINE_EXCEEDED)));
+    deadline.ifPresent(due ->
+        host.after(due.timeRemaining(TimeUnit.NANOSECONDS), () -> abort(Status.DEADLINE_EXCEEDED)));
     server = connect.apply(this);
     if (server.isEmpty()) {
       host.after(host.world().upToMillis(CONNECT_MILLIS), this::reset);

@@ -283,15 +283,14 @@ class LogEntryBytesTest {
               1,
               2,
               EnumSet.range(SettleLeases.Kind.ACK, SettleLeases.Kind.CRASH).stream()
-                  .map(
-                      kind ->
-                          TestCommands.settlement(
-                              kind,
-                              new LeaseId(Long.MAX_VALUE, Integer.MAX_VALUE),
-                              kind == SettleLeases.Kind.ACK
-                                  ? OffsetSet.EMPTY
-                                  : OffsetSet.range(Long.MAX_VALUE - 5, 3),
-                              kind.name().length() * 1_000L))
+                  .map(kind ->
+                      TestCommands.settlement(
+                          kind,
+                          new LeaseId(Long.MAX_VALUE, Integer.MAX_VALUE),
+                          kind == SettleLeases.Kind.ACK
+                              ? OffsetSet.EMPTY
+                              : OffsetSet.range(Long.MAX_VALUE - 5, 3),
+                          kind.name().length() * 1_000L))
                   .toList()),
           TestCommands.advanceTime(),
           TestCommands.recordMembers(
@@ -532,7 +531,7 @@ class LogEntryBytesTest {
             LogCommand.newBuilder()
                 .setPlaceTopic(
                     PlaceTopic.newBuilder()
-                        .setTypeValue(1)
+                        .setType(io.keelmq.v1.TopicType.NORMAL)
                         .setSpread(io.keelmq.v1.Spread.newBuilder().setUnknownFields(future)))),
         "Spread");
     assertUnreadable(entry(LogCommand.newBuilder().setSettleLeases(settlement(98, 1))), "kind 98");
@@ -600,19 +599,16 @@ class LogEntryBytesTest {
     variants.add(message.toBuilder().setUnknownFields(unknown).build());
     message
         .getAllFields()
-        .forEach(
-            (name, value) -> {
-              if (value instanceof Message inner) {
-                variants(inner)
-                    .forEach(one -> variants.add(message.toBuilder().setField(name, one).build()));
-              } else if (value instanceof List<?> list && list.get(0) instanceof Message first) {
-                variants(first)
-                    .forEach(
-                        one ->
-                            variants.add(
-                                message.toBuilder().setRepeatedField(name, 0, one).build()));
-              }
-            });
+        .forEach((name, value) -> {
+          if (value instanceof Message inner) {
+            variants(inner)
+                .forEach(one -> variants.add(message.toBuilder().setField(name, one).build()));
+          } else if (value instanceof List<?> list && list.get(0) instanceof Message first) {
+            variants(first)
+                .forEach(one ->
+                    variants.add(message.toBuilder().setRepeatedField(name, 0, one).build()));
+          }
+        });
     return variants;
   }
 

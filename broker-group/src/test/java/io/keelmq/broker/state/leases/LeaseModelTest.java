@@ -139,21 +139,19 @@ class LeaseModelTest {
   @Test
   void findsACursorThatStandsStill() {
     boolean[] begun = {false};
-    assertFound(
-        change -> {
-          boolean cursor = change.put() && change.isOfLeases(LeaseKeys.CURSOR);
-          begun[0] |= change.put() && change.isOfLeases(LeaseKeys.BATCH);
-          return cursor && begun[0];
-        });
+    assertFound(change -> {
+      boolean cursor = change.put() && change.isOfLeases(LeaseKeys.CURSOR);
+      begun[0] |= change.put() && change.isOfLeases(LeaseKeys.BATCH);
+      return cursor && begun[0];
+    });
   }
 
   @Test
   void findsDeadLettersThatAreLost() {
     long[] lost = {0};
-    assertFound(
-        change -> {
-          boolean letter = change.put() && change.table() == Table.RUNS && ++lost[0] > 3;
-          return letter && lost[0] % 7 == 0;
-        });
+    assertFound(change -> {
+      boolean letter = change.put() && change.table() == Table.RUNS && ++lost[0] > 3;
+      return letter && lost[0] % 7 == 0;
+    });
   }
 }

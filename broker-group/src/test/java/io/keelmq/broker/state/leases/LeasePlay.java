@@ -266,14 +266,13 @@ final class LeasePlay {
     int keep = random.nextInt(4);
     batch
         .offsets()
-        .forEach(
-            offset -> {
-              if (random.nextInt(10) == 0) {
-                done.add(offset, offset + 1);
-              } else if (keep > 0 || random.nextInt(3) > 0) {
-                wanted.add(offset);
-              }
-            });
+        .forEach(offset -> {
+          if (random.nextInt(10) == 0) {
+            done.add(offset, offset + 1);
+          } else if (keep > 0 || random.nextInt(3) > 0) {
+            wanted.add(offset);
+          }
+        });
     if (random.nextInt(4) == 0 && wanted.size() > 1) {
       wanted.subList(1 + random.nextInt(wanted.size() - 1), wanted.size()).clear();
     }
@@ -381,12 +380,11 @@ final class LeasePlay {
 
   private void check() {
     rows = LeaseRowChecks.check(script.tables);
-    models.forEach(
-        (key, queues) -> {
-          String topic = key.substring(0, key.indexOf(' '));
-          String group = key.substring(key.indexOf(' ') + 1);
-          queues.forEach((queue, model) -> check(topic, group, queue, model));
-        });
+    models.forEach((key, queues) -> {
+      String topic = key.substring(0, key.indexOf(' '));
+      String group = key.substring(key.indexOf(' ') + 1);
+      queues.forEach((queue, model) -> check(topic, group, queue, model));
+    });
     LeaseRowChecks.deadLetters(script.view, List.of(GROUPS), dead);
   }
 
@@ -397,15 +395,14 @@ final class LeasePlay {
     long first = script.view.bounds(topicId, queue).firstOffset();
     var deadBefore = new HashMap<>(model.dead);
     NaiveLeasesCheck.check(model, of.batches, of.blocked, first);
-    model.dead.forEach(
-        (offset, times) -> {
-          int more = times - deadBefore.getOrDefault(offset, 0);
-          if (more > 0) {
-            dead.computeIfAbsent(group, key -> new HashMap<>())
-                .merge(new Source(topicId, queue, offset), more, Integer::sum);
-            count("dead");
-          }
-        });
+    model.dead.forEach((offset, times) -> {
+      int more = times - deadBefore.getOrDefault(offset, 0);
+      if (more > 0) {
+        dead.computeIfAbsent(group, key -> new HashMap<>())
+            .merge(new Source(topicId, queue, offset), more, Integer::sum);
+        count("dead");
+      }
+    });
     StateRecords.Cursor cursor = script.view.cursor(at.groupId(), topicId, queue).orElseThrow();
     assertEquals(model.next, cursor.nextOffset(), "cursor of " + at);
     assertEquals(model.generation, cursor.generation());

@@ -143,11 +143,10 @@ public final class LeaseRowChecks {
         of.blockedRows.computeIfAbsent(hash, one -> new ArrayList<>()).add(first);
         blocked
             .offsets()
-            .forEach(
-                offset ->
-                    assertTrue(
-                        of.blocked.put(offset, blocked.attempt()) == null,
-                        offset + " is blocked twice"));
+            .forEach(offset ->
+                assertTrue(
+                    of.blocked.put(offset, blocked.attempt()) == null,
+                    offset + " is blocked twice"));
       }
     }
   }
@@ -236,13 +235,12 @@ public final class LeaseRowChecks {
     assertEquals(index, of.index, "index of what is ready");
     assertEquals(of.delivered, of.deliveredIndex, "index of delivered offsets");
     assertEquals(holders.keySet(), of.messageGroups.keySet(), "message groups that are held");
-    of.messageGroups.forEach(
-        (hash, row) -> {
-          assertEquals(holders.get(hash), row.holder(), "holder of " + hash);
-          List<Long> blocked = of.blockedRows.getOrDefault(hash, List.of());
-          assertEquals(blocked.isEmpty() ? -1 : blocked.get(0), row.firstBlocked());
-          assertEquals(blocked.isEmpty() ? -1 : blocked.get(blocked.size() - 1), row.lastBlocked());
-        });
+    of.messageGroups.forEach((hash, row) -> {
+      assertEquals(holders.get(hash), row.holder(), "holder of " + hash);
+      List<Long> blocked = of.blockedRows.getOrDefault(hash, List.of());
+      assertEquals(blocked.isEmpty() ? -1 : blocked.get(0), row.firstBlocked());
+      assertEquals(blocked.isEmpty() ? -1 : blocked.getLast(), row.lastBlocked());
+    });
     assertTrue(of.messageGroups.keySet().containsAll(of.blockedRows.keySet()), "blocked for ever");
   }
 
@@ -269,11 +267,10 @@ public final class LeaseRowChecks {
               new Source(source.topicId(), source.queue(), source.offset() + i), 1, Integer::sum);
         }
       }
-      letters.forEach(
-          (source, times) ->
-              assertTrue(
-                  times <= gaveUp.getOrDefault(source, 0),
-                  source + " is dead " + times + " times, of " + gaveUp.get(source)));
+      letters.forEach((source, times) ->
+          assertTrue(
+              times <= gaveUp.getOrDefault(source, 0),
+              source + " is dead " + times + " times, of " + gaveUp.get(source)));
       found += next;
     }
     assertEquals(expected, found, "dead letters and those that were gone");

@@ -302,10 +302,9 @@ class LiteModelTest {
       group
           .subscribers
           .values()
-          .forEach(
-              clients ->
-                  clients.removeIf(
-                      client -> group.heardMillis.get(client) + Limits.LITE_CLIENT_MILLIS <= now));
+          .forEach(clients ->
+              clients.removeIf(
+                  client -> group.heardMillis.get(client) + Limits.LITE_CLIENT_MILLIS <= now));
     }
   }
 

@@ -97,20 +97,18 @@ final class NaiveLeases {
   private void assertInOrder(Reply.Lease lease) {
     lease
         .offsets()
-        .forEach(
-            offset -> {
-              long hash = out.get(offset).hash;
-              if (hash != 0) {
-                out.headMap(offset)
-                    .forEach(
-                        (earlier, message) ->
-                            assertTrue(
-                                message.hash != hash
-                                    || message.state == State.EXHAUSTED
-                                    || lease.offsets().contains(earlier),
-                                offset + " is delivered before " + earlier));
-              }
-            });
+        .forEach(offset -> {
+          long hash = out.get(offset).hash;
+          if (hash != 0) {
+            out.headMap(offset)
+                .forEach((earlier, message) ->
+                    assertTrue(
+                        message.hash != hash
+                            || message.state == State.EXHAUSTED
+                            || lease.offsets().contains(earlier),
+                        offset + " is delivered before " + earlier));
+          }
+        });
   }
 
   private long fromCursor(
@@ -135,15 +133,14 @@ final class NaiveLeases {
       boolean held = hash != 0 && isHeld(hash, first);
       var taken = new OffsetSet.Builder();
       OffsetSet.of(candidates.getOffsets())
-          .forEach(
-              offset -> {
-                if (free.remove(offset)) {
-                  out.put(
-                      offset,
-                      new NaiveMessage(held ? State.BLOCKED : State.LEASED, held ? 0 : 1, hash));
-                  taken.add(offset, offset + 1);
-                }
-              });
+          .forEach(offset -> {
+            if (free.remove(offset)) {
+              out.put(
+                  offset,
+                  new NaiveMessage(held ? State.BLOCKED : State.LEASED, held ? 0 : 1, hash));
+              taken.add(offset, offset + 1);
+            }
+          });
       if (!held && !taken.build().isEmpty()) {
         expected.add(new Reply.Lease(new LeaseId(0, 0), number, taken.build(), 1, 0));
       }
@@ -171,12 +168,11 @@ final class NaiveLeases {
       GrantLeases.Grant grant, int number, long first, List<Reply.Lease> expected) {
     var batch = new TreeMap<Long, NaiveMessage>();
     named(LeaseId.of(grant.getReady()))
-        .forEach(
-            (offset, message) -> {
-              if (message.state == State.READY) {
-                batch.put(offset, message);
-              }
-            });
+        .forEach((offset, message) -> {
+          if (message.state == State.READY) {
+            batch.put(offset, message);
+          }
+        });
     long hash = batch.isEmpty() ? 0 : batch.firstEntry().getValue().hash;
     if (batch.isEmpty()) {
       return;
@@ -196,12 +192,11 @@ final class NaiveLeases {
         if (!fifo || candidates.getMessageGroupHash() == 0) {
           var taken = new OffsetSet.Builder();
           OffsetSet.of(candidates.getOffsets())
-              .forEach(
-                  offset -> {
-                    if (batch.containsKey(offset)) {
-                      taken.add(offset, offset + 1);
-                    }
-                  });
+              .forEach(offset -> {
+                if (batch.containsKey(offset)) {
+                  taken.add(offset, offset + 1);
+                }
+              });
           lease(taken.build(), number, batch, expected);
         }
       }
@@ -212,10 +207,9 @@ final class NaiveLeases {
     for (long offset : batch.keySet()) {
       boolean wanted =
           grant.getCandidatesList().stream()
-              .anyMatch(
-                  one ->
-                      one.getMessageGroupHash() == hash
-                          && OffsetSet.of(one.getOffsets()).contains(offset));
+              .anyMatch(one ->
+                  one.getMessageGroupHash() == hash
+                      && OffsetSet.of(one.getOffsets()).contains(offset));
       if (!wanted) {
         break;
       }
@@ -234,13 +228,12 @@ final class NaiveLeases {
       return;
     }
     int attempt = batch.get(offsets.first()).attempt + 1;
-    offsets.forEach(
-        offset -> {
-          NaiveMessage message = batch.remove(offset);
-          message.state = State.LEASED;
-          message.attempt = attempt;
-          message.lease = Optional.empty();
-        });
+    offsets.forEach(offset -> {
+      NaiveMessage message = batch.remove(offset);
+      message.state = State.LEASED;
+      message.attempt = attempt;
+      message.lease = Optional.empty();
+    });
     expected.add(new Reply.Lease(new LeaseId(0, 0), number, offsets, attempt, 0));
   }
 
@@ -289,17 +282,16 @@ final class NaiveLeases {
         var released = hash == 0 ? chosen : batch.tailMap(from);
         released
             .values()
-            .forEach(
-                message -> {
-                  if (hash == 0 || lowest) {
-                    message.attempt--;
-                    message.atClient = false;
-                    ready(message);
-                    message.lease = Optional.empty();
-                  } else {
-                    block(message, message.attempt - 1);
-                  }
-                });
+            .forEach(message -> {
+              if (hash == 0 || lowest) {
+                message.attempt--;
+                message.atClient = false;
+                ready(message);
+                message.lease = Optional.empty();
+              } else {
+                block(message, message.attempt - 1);
+              }
+            });
       }
       case DEAD_LETTER -> doom(chosen, batch, hash);
       case DISOWN -> throw new AssertionError("judged above");
@@ -318,12 +310,11 @@ final class NaiveLeases {
             "a whole lease keeps its name");
         extended
             .values()
-            .forEach(
-                message -> {
-                  message.state = State.LEASED;
-                  message.deadlineMillis = reply.deadlineMillis();
-                  message.lease = reply.lease();
-                });
+            .forEach(message -> {
+              message.state = State.LEASED;
+              message.deadlineMillis = reply.deadlineMillis();
+              message.lease = reply.lease();
+            });
       }
     }
   }
@@ -335,11 +326,10 @@ final class NaiveLeases {
     assertEquals(Math.min(before, latestMillis), reply.deadlineMillis());
     batch
         .values()
-        .forEach(
-            message -> {
-              message.atClient = false;
-              message.deadlineMillis = reply.deadlineMillis();
-            });
+        .forEach(message -> {
+          message.atClient = false;
+          message.deadlineMillis = reply.deadlineMillis();
+        });
   }
 
   /** Expires the leases that are due. */
@@ -428,12 +418,11 @@ final class NaiveLeases {
     boolean usedUp = chosen.size() == batch.size();
     chosen
         .values()
-        .forEach(
-            message -> {
-              message.state = State.EXHAUSTED;
-              message.hash = 0;
-              message.lease = Optional.empty();
-            });
+        .forEach(message -> {
+          message.state = State.EXHAUSTED;
+          message.hash = 0;
+          message.lease = Optional.empty();
+        });
     if (usedUp) {
       free(hash);
     }
@@ -454,12 +443,11 @@ final class NaiveLeases {
 
   private NavigableMap<Long, NaiveMessage> named(LeaseId id) {
     var batch = new TreeMap<Long, NaiveMessage>();
-    out.forEach(
-        (offset, message) -> {
-          if (message.lease.equals(Optional.of(id))) {
-            batch.put(offset, message);
-          }
-        });
+    out.forEach((offset, message) -> {
+      if (message.lease.equals(Optional.of(id))) {
+        batch.put(offset, message);
+      }
+    });
     return batch;
   }
 }

@@ -28,11 +28,10 @@ final class NaiveLeasesCheck {
     for (LeaseBatch batch : batches) {
       batch
           .offsets()
-          .forEach(
-              offset ->
-                  assertTrue(
-                      byOffset.put(offset, batch) == null && !blocked.containsKey(offset),
-                      "offset " + offset + " stands in two rows"));
+          .forEach(offset ->
+              assertTrue(
+                  byOffset.put(offset, batch) == null && !blocked.containsKey(offset),
+                  "offset " + offset + " stands in two rows"));
     }
     naive.freed.forEach(hash -> freed(naive, hash, byOffset, blocked, first));
     naive.freed.clear();

@@ -129,10 +129,8 @@ class IdBlocksTest {
         TestCommands.adoptMessageIds(
             "t",
             IntStream.range(0, 500)
-                .mapToObj(
-                    i ->
-                        TestCommands.storedId(
-                            "c", "m" + i, script.nowMillis(), 0, i, Optional.empty()))
+                .mapToObj(i ->
+                    TestCommands.storedId("c", "m" + i, script.nowMillis(), 0, i, Optional.empty()))
                 .toList());
     expect(Reply.Done.class, script.apply(adoption));
     int before = script.tables.reads();

@@ -190,11 +190,10 @@ class LargeTablesTest {
       }
       writer.finish();
       earlier.ingestExternalFile(file, ingest);
-      rocks(
-          rocks -> {
-            rocks.db().ingestExternalFile(rocks.family(Table.HELD), file, ingest);
-            return null;
-          });
+      rocks(rocks -> {
+        rocks.db().ingestExternalFile(rocks.family(Table.HELD), file, ingest);
+        return null;
+      });
       assertNull(earlier.get(key(1)));
       assertTrue(tables.get(Table.HELD, key(2)).isPresent());
 
@@ -247,17 +246,16 @@ class LargeTablesTest {
 
   /** The counters belong to the thread, whichever database it reads. */
   private long count(Action action, ToLongFunction<PerfContext> counter) {
-    return rocks(
-        rocks -> {
-          rocks.db().setPerfLevel(PerfLevel.ENABLE_COUNT);
-          try (PerfContext counts = rocks.db().getPerfContext()) {
-            counts.reset();
-            action.run();
-            return counter.applyAsLong(counts);
-          } finally {
-            rocks.db().setPerfLevel(PerfLevel.DISABLE);
-          }
-        });
+    return rocks(rocks -> {
+      rocks.db().setPerfLevel(PerfLevel.ENABLE_COUNT);
+      try (PerfContext counts = rocks.db().getPerfContext()) {
+        counts.reset();
+        action.run();
+        return counter.applyAsLong(counts);
+      } finally {
+        rocks.db().setPerfLevel(PerfLevel.DISABLE);
+      }
+    });
   }
 
   private <T> T rocks(CommittedRows.Access<T> access) {

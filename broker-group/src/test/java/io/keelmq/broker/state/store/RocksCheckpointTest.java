@@ -173,23 +173,22 @@ class RocksCheckpointTest {
       var readers = new ArrayList<CompletableFuture<Void>>();
       for (int i = 0; i < 4; i++) {
         readers.add(
-            CompletableFuture.runAsync(
-                () -> {
-                  while (!stop.get()) {
-                    var rows =
-                        store.committed().range(Table.RUNS, key(0), key(Integer.MAX_VALUE), 1_000);
-                    long kinds =
-                        rows.stream()
-                            .map(row -> new String(row.value(), StandardCharsets.UTF_8))
-                            .distinct()
-                            .count();
-                    if (rows.size() < 500 || kinds != 1) {
-                      throw new IllegalStateException(rows.size() + " rows of " + kinds);
-                    }
-                    store.stats();
-                    reads.incrementAndGet();
-                  }
-                }));
+            CompletableFuture.runAsync(() -> {
+              while (!stop.get()) {
+                var rows =
+                    store.committed().range(Table.RUNS, key(0), key(Integer.MAX_VALUE), 1_000);
+                long kinds =
+                    rows.stream()
+                        .map(row -> new String(row.value(), StandardCharsets.UTF_8))
+                        .distinct()
+                        .count();
+                if (rows.size() < 500 || kinds != 1) {
+                  throw new IllegalStateException(rows.size() + " rows of " + kinds);
+                }
+                store.stats();
+                reads.incrementAndGet();
+              }
+            }));
       }
 
       for (int round = 0; round < Seeds.rounds(4, 10); round++) {

@@ -232,30 +232,27 @@ class RocksTablesTest {
   void aFlushWaitsForNoneBeforeIt() throws Exception {
     try (var tables = RocksTables.open(store())) {
       var rows = (CommittedRows) tables.committed();
-      rows.reading(
-          rocks -> {
-            rocks.db().pauseBackgroundWork();
-            return null;
-          });
+      rows.reading(rocks -> {
+        rocks.db().pauseBackgroundWork();
+        return null;
+      });
       var done = new CountDownLatch(1);
       var flushing =
-          new Thread(
-              () -> {
-                for (int i = 0; i < 5; i++) {
-                  tables.put(Table.RUNS, key(i), value("row"));
-                  tables.commit();
-                  tables.flush();
-                }
-                done.countDown();
-              });
+          new Thread(() -> {
+            for (int i = 0; i < 5; i++) {
+              tables.put(Table.RUNS, key(i), value("row"));
+              tables.commit();
+              tables.flush();
+            }
+            done.countDown();
+          });
       flushing.start();
 
       boolean ended = done.await(30, TimeUnit.SECONDS);
-      rows.reading(
-          rocks -> {
-            rocks.db().continueBackgroundWork();
-            return null;
-          });
+      rows.reading(rocks -> {
+        rocks.db().continueBackgroundWork();
+        return null;
+      });
       flushing.join();
 
       assertTrue(ended);

@@ -59,11 +59,10 @@ class RowCacheTest {
   void isOffDuringAChange() {
     read(TOPIC, 1);
 
-    rows.change(
-        () -> {
-          assertEquals(2, read(TOPIC, 2));
-          assertEquals(3, read(TOPIC, 3));
-        });
+    rows.change(() -> {
+      assertEquals(2, read(TOPIC, 2));
+      assertEquals(3, read(TOPIC, 3));
+    });
 
     assertEquals(4, read(TOPIC, 4));
   }

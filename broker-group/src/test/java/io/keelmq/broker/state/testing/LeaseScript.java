@@ -129,10 +129,9 @@ public final class LeaseScript {
   /** Offsets by message group, in the order in which the groups first occur. */
   public List<Candidates> candidates(OffsetSet offsets) {
     var byGroup = new LinkedHashMap<Long, OffsetSet>();
-    offsets.forEach(
-        offset ->
-            byGroup.merge(
-                messageGroups.getOrDefault(offset, 0L), OffsetSet.of(offset), OffsetSet::plus));
+    offsets.forEach(offset ->
+        byGroup.merge(
+            messageGroups.getOrDefault(offset, 0L), OffsetSet.of(offset), OffsetSet::plus));
     return byGroup.entrySet().stream()
         .map(entry -> Commands.candidates(entry.getKey(), entry.getValue()))
         .toList();

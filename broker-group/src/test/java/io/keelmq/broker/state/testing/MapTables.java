@@ -81,11 +81,9 @@ public final class MapTables implements Tables {
   /** Every row of every table, in order, readable in a failed assertion. */
   public List<String> dump() {
     var lines = new ArrayList<String>();
-    tables.forEach(
-        (table, rows) ->
-            rows.forEach(
-                (key, value) ->
-                    lines.add(table + " " + Arrays.toString(key) + " " + Arrays.toString(value))));
+    tables.forEach((table, rows) ->
+        rows.forEach((key, value) ->
+            lines.add(table + " " + Arrays.toString(key) + " " + Arrays.toString(value))));
     return lines;
   }
 

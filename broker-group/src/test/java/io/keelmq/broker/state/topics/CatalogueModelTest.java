@@ -173,15 +173,14 @@ class CatalogueModelTest {
 
   private static List<String> topics(StateScript script) {
     return script.view.topics().stream()
-        .map(
-            topic ->
-                "%s %s %d %s %s"
-                    .formatted(
-                        topic.name(),
-                        topic.type(),
-                        topic.retentionMillis(),
-                        topic.spread().map(Spread::version),
-                        topic.spread().map(Spread::homes)))
+        .map(topic ->
+            "%s %s %d %s %s"
+                .formatted(
+                    topic.name(),
+                    topic.type(),
+                    topic.retentionMillis(),
+                    topic.spread().map(Spread::version),
+                    topic.spread().map(Spread::homes)))
         .toList();
   }
 

@@ -124,18 +124,17 @@ class HeldModelTest {
         .keySet()
         .forEach(id -> assertEquals(List.of(), script.view.held(id, Optional.empty(), 10)));
     var fates = new HashSet<Fate>();
-    sent.forEach(
-        (id, one) -> {
-          fates.add(one.fate);
-          boolean shouldShow =
-              one.fate == Fate.COMMITTED
-                  || one.fate == Fate.AT_ONCE
-                  || (one.fate == Fate.WAITS && !one.placing.half());
-          assertEquals(shouldShow, visibleAt.containsKey(id), "seed " + seed + " " + id);
-          if (one.fate == Fate.WAITS && one.placing.half()) {
-            assertGivenUp(one, "seed " + seed + " " + id);
-          }
-        });
+    sent.forEach((id, one) -> {
+      fates.add(one.fate);
+      boolean shouldShow =
+          one.fate == Fate.COMMITTED
+              || one.fate == Fate.AT_ONCE
+              || (one.fate == Fate.WAITS && !one.placing.half());
+      assertEquals(shouldShow, visibleAt.containsKey(id), "seed " + seed + " " + id);
+      if (one.fate == Fate.WAITS && one.placing.half()) {
+        assertGivenUp(one, "seed " + seed + " " + id);
+      }
+    });
     assertEquals(5, fates.size(), "seed " + seed + " met only " + fates);
     long unanswered =
         sent.values().stream().filter(one -> one.fate == Fate.WAITS && one.placing.half()).count();

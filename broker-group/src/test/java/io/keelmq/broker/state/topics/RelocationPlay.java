@@ -172,10 +172,8 @@ public final class RelocationPlay {
     script.view.held(deals, Optional.empty(), 10).stream()
         .skip(random.nextInt(3))
         .findFirst()
-        .ifPresent(
-            half ->
-                script.apply(
-                    TestCommands.endTransaction("deals", half.id(), random.nextBoolean())));
+        .ifPresent(half ->
+            script.apply(TestCommands.endTransaction("deals", half.id(), random.nextBoolean())));
     script.view.held(id("later"), Optional.empty(), 10).stream()
         .skip(random.nextInt(8))
         .findFirst()
@@ -249,15 +247,14 @@ public final class RelocationPlay {
     var runs = new TreeMap<Long, Map<Integer, List<RunKey>>>();
     var held = new TreeMap<Long, Map<Integer, List<HeldKey>>>();
     var sizes = new HashMap<BodyAddress, Integer>();
-    eachRun(
-        (key, run) -> {
-          if (run.logIndex() < below && random.nextInt(4) > 0) {
-            runs.computeIfAbsent(run.logIndex(), index -> new TreeMap<>())
-                .computeIfAbsent(run.position(), position -> new ArrayList<>())
-                .add(key);
-            sizes.put(run.address(), run.bytes());
-          }
-        });
+    eachRun((key, run) -> {
+      if (run.logIndex() < below && random.nextInt(4) > 0) {
+        runs.computeIfAbsent(run.logIndex(), index -> new TreeMap<>())
+            .computeIfAbsent(run.position(), position -> new ArrayList<>())
+            .add(key);
+        sizes.put(run.address(), run.bytes());
+      }
+    });
     for (String topic : List.of("later", "deals")) {
       for (var one : script.view.held(id(topic), Optional.empty(), 1_000)) {
         if (one.run().logIndex() < below && random.nextInt(4) > 0) {
@@ -310,10 +307,9 @@ public final class RelocationPlay {
       for (RunKey key : command.command().getRelocateBodies().getBodies(i).getRunsList()) {
         boolean moved =
             script.view.runs(key.getTopicId(), key.getQueue(), key.getFirstOffset(), 1).stream()
-                .anyMatch(
-                    run ->
-                        run.firstOffset() == key.getFirstOffset()
-                            && run.address().equals(new BodyAddress(index, position)));
+                .anyMatch(run ->
+                    run.firstOffset() == key.getFirstOffset()
+                        && run.address().equals(new BodyAddress(index, position)));
         relocated += moved ? 1 : 0;
         moot += moved ? 0 : 1;
       }
@@ -323,18 +319,13 @@ public final class RelocationPlay {
   /** Every row must refer to existing records, and to those of its offsets. */
   public void check() {
     var oldest = new long[] {Long.MAX_VALUE};
-    eachRun(
-        (key, run) -> {
-          oldest[0] = Math.min(oldest[0], run.logIndex());
-          List<Integer> records = records(run.address(), run.bytes(), key.toString());
-          for (int i = 0; i < run.count(); i++) {
-            check(
-                new Place(key.getTopicId(), key.getQueue(), run.firstOffset() + i),
-                run,
-                i,
-                records);
-          }
-        });
+    eachRun((key, run) -> {
+      oldest[0] = Math.min(oldest[0], run.logIndex());
+      List<Integer> records = records(run.address(), run.bytes(), key.toString());
+      for (int i = 0; i < run.count(); i++) {
+        check(new Place(key.getTopicId(), key.getQueue(), run.firstOffset() + i), run, i, records);
+      }
+    });
     for (String topic : List.of("later", "deals")) {
       for (var one : script.view.held(id(topic), Optional.empty(), 1_000)) {
         oldest[0] = Math.min(oldest[0], one.run().logIndex());
@@ -372,10 +363,9 @@ public final class RelocationPlay {
     run.source()
         .map(from -> messages.get(new Place(from.topicId(), from.queue(), from.offset() + i)))
         .filter(original -> !original.equals(found))
-        .ifPresent(
-            original -> {
-              throw new AssertionError(seed + ": dead letter " + place + " is not " + original);
-            });
+        .ifPresent(original -> {
+          throw new AssertionError(seed + ": dead letter " + place + " is not " + original);
+        });
   }
 
   private List<Integer> records(BodyAddress address, int bytes, String who) {

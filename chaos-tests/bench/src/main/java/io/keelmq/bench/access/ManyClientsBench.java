@@ -107,13 +107,12 @@ public final class ManyClientsBench implements Callable<Integer> {
     ChannelCredentials tls = ClientTls.of(setup.variables()::get).orElseThrow();
     List<ManagedChannel> channels =
         IntStream.range(0, clients)
-            .mapToObj(
-                i ->
-                    Grpc.newChannelBuilder(brokers.get(i % brokers.size()).client().toString(), tls)
-                        .directExecutor()
-                        .intercept(
-                            new Credentials(READERS, readersSecret).signer(InstantSource.system()))
-                        .build())
+            .mapToObj(i ->
+                Grpc.newChannelBuilder(brokers.get(i % brokers.size()).client().toString(), tls)
+                    .directExecutor()
+                    .intercept(
+                        new Credentials(READERS, readersSecret).signer(InstantSource.system()))
+                    .build())
             .toList();
     try {
       List<Read> reads = open(channels);

@@ -203,13 +203,9 @@ public record SecureSetup(Path folder, NewCertificate authority) implements Auto
       String user, boolean deny, Action action, String... resources) {
     ChangeAccessRequest.Rules.Builder rules = ChangeAccessRequest.Rules.newBuilder().setUser(user);
     Stream.of(resources)
-        .forEach(
-            resource ->
-                rules.addRules(
-                    AccessRule.newBuilder()
-                        .setResource(resource)
-                        .addActions(action)
-                        .setDeny(deny)));
+        .forEach(resource ->
+            rules.addRules(
+                AccessRule.newBuilder().setResource(resource).addActions(action).setDeny(deny)));
     return ChangeAccessRequest.newBuilder().setPutRules(rules);
   }
 

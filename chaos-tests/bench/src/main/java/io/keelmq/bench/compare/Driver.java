@@ -258,11 +258,10 @@ public final class Driver {
     var lastArrived = new AtomicLong();
     var failures = new AtomicLong();
     AutoCloseable consumer =
-        consume(
-            body -> {
-              deliveries.add(System.nanoTime());
-              lastArrived.accumulateAndGet(Arrivals.numberOf(body), Math::max);
-            });
+        consume(body -> {
+          deliveries.add(System.nanoTime());
+          lastArrived.accumulateAndGet(Arrivals.numberOf(body), Math::max);
+        });
     AutoCloseable producer =
         Adapter.polling(
             () -> {
@@ -332,15 +331,14 @@ public final class Driver {
     var first = new CompletableFuture<Long>();
     var last = new CompletableFuture<Long>();
     AutoCloseable consumer =
-        consume(
-            body -> {
-              long number = arrived.getAndIncrement();
-              if (number == 0) {
-                first.complete(System.nanoTime());
-              } else if (number == more) {
-                last.complete(System.nanoTime());
-              }
-            });
+        consume(body -> {
+          long number = arrived.getAndIncrement();
+          if (number == 0) {
+            first.complete(System.nanoTime());
+          } else if (number == more) {
+            last.complete(System.nanoTime());
+          }
+        });
     try (consumer) {
       return last.get(2 * DEADLINE.toSeconds() + order.seconds, TimeUnit.SECONDS) - first.get();
     } catch (TimeoutException e) {

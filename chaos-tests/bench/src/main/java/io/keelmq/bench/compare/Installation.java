@@ -75,9 +75,8 @@ final class Installation implements Alternation.Participant {
       security
           .get()
           .variables()
-          .forEach(
-              (name, value) ->
-                  clientOptions.add("-D" + Credentials.propertyFor(name) + "=" + value));
+          .forEach((name, value) ->
+              clientOptions.add("-D" + Credentials.propertyFor(name) + "=" + value));
     }
     var jvms = new Jvms(folder, library.compile(folder.resolve("classes")), clientOptions);
     servers =

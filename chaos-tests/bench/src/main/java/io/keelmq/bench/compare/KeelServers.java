@@ -90,13 +90,12 @@ final class KeelServers implements Servers {
   /** The entries that the logs of all broker groups have applied so far. */
   long entries() {
     return bed.client().admin().clusterStatus().groups().stream()
-        .mapToLong(
-            group ->
-                group.replicas().stream()
-                    .flatMap(replica -> replica.status().stream())
-                    .mapToLong(ReplicaStatus::getAppliedIndex)
-                    .max()
-                    .orElse(0))
+        .mapToLong(group ->
+            group.replicas().stream()
+                .flatMap(replica -> replica.status().stream())
+                .mapToLong(ReplicaStatus::getAppliedIndex)
+                .max()
+                .orElse(0))
         .sum();
   }
 

@@ -34,12 +34,11 @@ public record Report(Standings standings, Path folder, List<String> arguments) {
     MachineLoad start = MachineLoad.now();
     try (var lines =
         new PrintStream(folder.resolve("results.jsonl").toFile(), StandardCharsets.UTF_8)) {
-      run.measure(
-          attempt -> {
-            System.out.println(attempt.line());
-            lines.println(attempt.json());
-            standings.add(attempt);
-          });
+      run.measure(attempt -> {
+        System.out.println(attempt.line());
+        lines.println(attempt.json());
+        standings.add(attempt);
+      });
     } finally {
       // A late failure must not cost the earlier results.
       Json machine = MachineLoad.now().since(start);
@@ -80,10 +79,10 @@ public record Report(Standings standings, Path folder, List<String> arguments) {
       }
     }
     return """
-        <svg xmlns='http://www.w3.org/2000/svg' width='640' height='%s' font-family='sans-serif' font-size='12'>
-        <rect width='100%%' height='100%%' fill='white'/>
-        %s%s</svg>
-        """
+    <svg xmlns='http://www.w3.org/2000/svg' width='640' height='%s' font-family='sans-serif' font-size='12'>
+    <rect width='100%%' height='100%%' fill='white'/>
+    %s%s</svg>
+    """
         .formatted(y + 3 * ROW_PIXELS, shapes, text(10, y + 2 * ROW_PIXELS, machine.toString()));
   }
 

@@ -79,27 +79,20 @@ public final class Standings {
   String table() {
     var medians = new Table("LOAD", "FIGURE", "CONTENDER", "MEDIAN", "ROUNDS", "DISTURBED");
     medians()
-        .forEach(
-            each ->
-                medians.row(
-                    each.load,
-                    each.figure,
-                    each.contender,
-                    each.value,
-                    each.rounds,
-                    each.disturbed));
+        .forEach(each ->
+            medians.row(
+                each.load, each.figure, each.contender, each.value, each.rounds, each.disturbed));
     var ratios = new Table("LOAD", "FIGURE", "OF", "", "TO", "", "RATIO");
     ratios()
-        .forEach(
-            each ->
-                ratios.row(
-                    each.of.load,
-                    each.of.figure,
-                    each.of.contender,
-                    each.of.value,
-                    each.to.contender,
-                    each.to.value,
-                    each.value().toPlainString() + "x"));
+        .forEach(each ->
+            ratios.row(
+                each.of.load,
+                each.of.figure,
+                each.of.contender,
+                each.of.value,
+                each.to.contender,
+                each.to.value,
+                each.value().toPlainString() + "x"));
     return medians + (pairs.isEmpty() ? "" : "\n" + ratios);
   }
 
@@ -109,12 +102,11 @@ public final class Standings {
         .putObjects(
             "ratios",
             ratios().stream()
-                .map(
-                    each ->
-                        new Json()
-                            .put("of", json(each.of))
-                            .put("to", json(each.to))
-                            .put("ratio", each.value().doubleValue()))
+                .map(each ->
+                    new Json()
+                        .put("of", json(each.of))
+                        .put("to", json(each.to))
+                        .put("ratio", each.value().doubleValue()))
                 .toList());
   }
 

@@ -45,21 +45,20 @@ public final class Testbed implements AutoCloseable {
    */
   public static Testbed create(Distribution servers, UnaryOperator<ClusterOptions> change) {
     return new Testbed(
-        ScratchCluster.create(
-            standard ->
-                change
-                    .apply(
-                        new ClusterOptions(
-                            standard.dir(),
-                            servers,
-                            3,
-                            1,
-                            standard.ports(),
-                            Map.of(),
-                            List.of(),
-                            Map.of(),
-                            Optional.empty()))
-                    .withStableAddress()));
+        ScratchCluster.create(standard ->
+            change
+                .apply(
+                    new ClusterOptions(
+                        standard.dir(),
+                        servers,
+                        3,
+                        1,
+                        standard.ports(),
+                        Map.of(),
+                        List.of(),
+                        Map.of(),
+                        Optional.empty()))
+                .withStableAddress()));
   }
 
   /** Starts servers of this distribution. After a failure, the exit of the JVM deletes them. */

@@ -109,7 +109,7 @@ public final class Caller {
   /** Runs a task on the loop, unless the clients end before. */
   void after(Duration pause, Runnable task) {
     try {
-      var unused = loop.schedule(task, pause.toNanos(), TimeUnit.NANOSECONDS);
+      var _ = loop.schedule(task, pause.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
       // The loop has ended, and its clients with it.
     }
@@ -121,7 +121,7 @@ public final class Caller {
   void every(int seconds, Runnable task) {
     long millis = TimeUnit.SECONDS.toMillis(seconds);
     long phase = new SplittableRandom(id.hashCode()).nextLong(millis);
-    var unused = loop.scheduleWithFixedDelay(task, phase, millis, TimeUnit.MILLISECONDS);
+    var _ = loop.scheduleWithFixedDelay(task, phase, millis, TimeUnit.MILLISECONDS);
   }
 
   void close() {

@@ -67,25 +67,23 @@ final class RemotingConnection {
             () -> response.completeExceptionally(new IOException("no answer")),
             Caller.TIMEOUT.toSeconds(),
             TimeUnit.SECONDS);
-    var unused =
-        response.whenComplete(
-            (answer, failure) -> {
-              open.remove(number);
-              timeout.cancel(false);
-              if (failure != null) {
-                caller.failed("OUTCOME_UNKNOWN", false, code + ": " + failure);
-                afterFailure.run();
-              } else if (code == RequestCode.SEND
-                  ? answer.code() == ResponseCode.SUCCESS.number()
-                  : RESULTS.contains(answer.code())) {
-                then.accept(answer);
-              } else {
-                boolean retryable = answer.code() == ResponseCode.NOT_AVAILABLE.number();
-                caller.failed(
-                    "REMOTING_" + answer.code(), retryable, code + ": " + answer.remark());
-                afterFailure.run();
-              }
-            });
+    var _ =
+        response.whenComplete((answer, failure) -> {
+          open.remove(number);
+          timeout.cancel(false);
+          if (failure != null) {
+            caller.failed("OUTCOME_UNKNOWN", false, code + ": " + failure);
+            afterFailure.run();
+          } else if (code == RequestCode.SEND
+              ? answer.code() == ResponseCode.SUCCESS.number()
+              : RESULTS.contains(answer.code())) {
+            then.accept(answer);
+          } else {
+            boolean retryable = answer.code() == ResponseCode.NOT_AVAILABLE.number();
+            caller.failed("REMOTING_" + answer.code(), retryable, code + ": " + answer.remark());
+            afterFailure.run();
+          }
+        });
   }
 
   /** Returns the number of the frame. */
@@ -96,7 +94,7 @@ final class RemotingConnection {
     ByteString frame = RemotingFrames.request(kind, code, ++lastNumber, fields, body);
     ByteBuf bytes = Unpooled.wrappedBuffer(frame.toByteArray());
     Channel channel = connection.channel();
-    var unused = connection.addListener(connected -> channel.writeAndFlush(bytes));
+    var _ = connection.addListener(connected -> channel.writeAndFlush(bytes));
     return lastNumber;
   }
 
@@ -108,7 +106,7 @@ final class RemotingConnection {
             .channel(NioSocketChannel.class)
             .handler(new Responses())
             .connect(broker.host(), broker.clientPort());
-    var unused = connection.channel().closeFuture().addListener(closed -> failOpenCalls());
+    var _ = connection.channel().closeFuture().addListener(closed -> failOpenCalls());
   }
 
   private void failOpenCalls() {
@@ -136,7 +134,7 @@ final class RemotingConnection {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      var unused = context.close();
+      var _ = context.close();
     }
   }
 }

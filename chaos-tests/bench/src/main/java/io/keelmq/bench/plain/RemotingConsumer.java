@@ -70,10 +70,9 @@ public final class RemotingConsumer implements PlainClients.Client {
 
   private void rebalance() {
     var fields = Map.of("consumerGroup", caller.id);
-    topics.forEach(
-        topic ->
-            connection.call(
-                RequestCode.LIST_MEMBERS, fields, ByteString.EMPTY, answer -> {}, () -> {}));
+    topics.forEach(topic ->
+        connection.call(
+            RequestCode.LIST_MEMBERS, fields, ByteString.EMPTY, answer -> {}, () -> {}));
   }
 
   private final class PulledQueue {

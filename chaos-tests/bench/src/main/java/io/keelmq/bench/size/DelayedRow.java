@@ -61,10 +61,8 @@ final class DelayedRow {
     Instant due = Instant.now().plus(DISTANT);
     // Their numbers are beyond those of any burst.
     Usage cost =
-        trial.cost(
-            () ->
-                trial.fill(
-                    0, count, number -> run(TOPIC, MESSAGES + number, due.plusMillis(number))));
+        trial.cost(() ->
+            trial.fill(0, count, number -> run(TOPIC, MESSAGES + number, due.plusMillis(number))));
     distant += count;
     trial.reportCost("fill", cost, count);
     return cost.seconds() / count;
@@ -86,11 +84,10 @@ final class DelayedRow {
       }
       Waiting.pause(Duration.between(Instant.now(), due));
       Usage cost =
-          trial.cost(
-              () ->
-                  card.add(
-                      "release_seconds",
-                      trial.secondsUntil(() -> released() - releasedBefore >= burst)));
+          trial.cost(() ->
+              card.add(
+                  "release_seconds",
+                  trial.secondsUntil(() -> released() - releasedBefore >= burst)));
       trial.reportCost("release", cost, released() - releasedBefore);
       boolean allArrived =
           Waiting.until(

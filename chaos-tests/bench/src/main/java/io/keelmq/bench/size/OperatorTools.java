@@ -69,9 +69,8 @@ record OperatorTools(Trial trial) {
         .forEach(finding -> System.err.println("doctor: " + finding));
     return (int)
         findings.stream()
-            .filter(
-                finding ->
-                    finding.getAsJsonObject().get("severity").getAsString().equals("critical"))
+            .filter(finding ->
+                finding.getAsJsonObject().get("severity").getAsString().equals("critical"))
             .count();
   }
 
@@ -91,12 +90,9 @@ record OperatorTools(Trial trial) {
       return result.lines().stream()
           .filter(line -> line.has("findings"))
           .findAny()
-          .orElseThrow(
-              () ->
-                  new ClusterFailure(
-                      "the doctor has ended with exit code "
-                          + result.exitCode()
-                          + " and no result"));
+          .orElseThrow(() ->
+              new ClusterFailure(
+                  "the doctor has ended with exit code " + result.exitCode() + " and no result"));
     } catch (IOException e) {
       throw new ClusterFailure("cannot run the doctor: " + e, e);
     }

@@ -51,16 +51,15 @@ final class SteadyRow {
 
   private void watch(Traffic traffic, Duration time) {
     var peaks = new LinkedHashMap<String, Double>();
-    traffic.reportCost(
-        () -> {
-          for (int i = 0; i < SAMPLES; i++) {
-            Waiting.pause(time.dividedBy(SAMPLES));
-            peaks.merge("memory_mib", trial.memoryMib(), Math::max);
-            peaks.merge("threads", most(pid -> ProcessStatus.field(pid, "Threads")), Math::max);
-            peaks.merge("open_files", most(ProcessStatus::openFiles), Math::max);
-            peaks.merge("disk_mib", trial.diskMib(), Math::max);
-          }
-        });
+    traffic.reportCost(() -> {
+      for (int i = 0; i < SAMPLES; i++) {
+        Waiting.pause(time.dividedBy(SAMPLES));
+        peaks.merge("memory_mib", trial.memoryMib(), Math::max);
+        peaks.merge("threads", most(pid -> ProcessStatus.field(pid, "Threads")), Math::max);
+        peaks.merge("open_files", most(ProcessStatus::openFiles), Math::max);
+        peaks.merge("disk_mib", trial.diskMib(), Math::max);
+      }
+    });
     peaks.forEach((figure, peak) -> card.add(figure, peak, FLAT));
   }
 

@@ -109,13 +109,12 @@ final class TopicsRow {
     }
     var untrimmed = new ArrayDeque<>(sample(from, to));
     double seconds =
-        trial.secondsUntil(
-            () -> {
-              while (!untrimmed.isEmpty() && isTrimmed(untrimmed.peek())) {
-                untrimmed.remove();
-              }
-              return untrimmed.isEmpty();
-            });
+        trial.secondsUntil(() -> {
+          while (!untrimmed.isEmpty() && isTrimmed(untrimmed.peek())) {
+            untrimmed.remove();
+          }
+          return untrimmed.isEmpty();
+        });
     untrimmed.removeIf(this::isTrimmed);
     card.add("retention_seconds", seconds);
     card.add("untrimmed_topics", untrimmed.size(), Requirement.ZERO);
@@ -130,9 +129,8 @@ final class TopicsRow {
     try {
       long missing =
           topics.stream()
-              .filter(
-                  topic ->
-                      SdkCalls.queryRoute(channel, topic, trial.patience()).getCode() != Code.OK)
+              .filter(topic ->
+                  SdkCalls.queryRoute(channel, topic, trial.patience()).getCode() != Code.OK)
               .count();
       card.add(figure, (double) missing, Requirement.ZERO);
     } finally {

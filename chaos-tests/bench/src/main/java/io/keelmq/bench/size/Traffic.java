@@ -70,11 +70,10 @@ final class Traffic implements AutoCloseable {
         .consumer()
         .group(topic)
         .topic(topic)
-        .listener(
-            message -> {
-              arrivals.add(message.body());
-              return Verdict.ACK;
-            })
+        .listener(message -> {
+          arrivals.add(message.body());
+          return Verdict.ACK;
+        })
         .open();
   }
 

@@ -137,14 +137,12 @@ final class BrokerMonitor {
 
   private Sample sample() {
     var asked = new TreeMap<String, CompletableFuture<BrokerSample>>();
-    pulses.forEach(
-        (node, pulse) ->
-            asked.put(
-                node.id(),
-                ready(node)
-                    .thenApply(
-                        ready ->
-                            new BrokerSample(cluster.pid(node), ready, pulse.answered.get()))));
+    pulses.forEach((node, pulse) ->
+        asked.put(
+            node.id(),
+            ready(node)
+                .thenApply(
+                    ready -> new BrokerSample(cluster.pid(node), ready, pulse.answered.get()))));
     var brokers = new TreeMap<String, BrokerSample>();
     asked.forEach((node, sampled) -> brokers.put(node, sampled.join()));
     return new Sample(
@@ -162,15 +160,14 @@ final class BrokerMonitor {
 
   private void notePeaks(Node node) {
     get(node, "/metrics")
-        .ifPresent(
-            page -> {
-              Matcher peak = PEAK.matcher(String.join("\n", page.lines()));
-              while (peak.find()) {
-                peaks.merge(peak.group(1), (long) Double.parseDouble(peak.group(2)), Math::max);
-              }
-              ProcessStatus.peakResidentBytes(cluster.pid(node))
-                  .ifPresent(bytes -> peaks.merge("resident", bytes, Math::max));
-            });
+        .ifPresent(page -> {
+          Matcher peak = PEAK.matcher(String.join("\n", page.lines()));
+          while (peak.find()) {
+            peaks.merge(peak.group(1), (long) Double.parseDouble(peak.group(2)), Math::max);
+          }
+          ProcessStatus.peakResidentBytes(cluster.pid(node))
+              .ifPresent(bytes -> peaks.merge("resident", bytes, Math::max));
+        });
   }
 
   private static Optional<OpsResponse> get(Node node, String path) {

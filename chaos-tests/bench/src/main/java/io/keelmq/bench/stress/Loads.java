@@ -73,20 +73,19 @@ final class Loads {
   Loads producers(String topic, int producers, int inFlight, int bodyBytes) {
     createTopic(topic, RETAINED_BYTES);
     var sends = new Sends(LoadRun.inTurn(topic, Sends.body(bodyBytes)), inFlight, 0, delivery);
-    return add(
-        () -> {
-          var runs = new HashMap<KeelClient, LoadRun>();
-          for (int i = 0; i < producers; i++) {
-            var client = KeelClient.connect(cluster.endpoints());
-            runs.put(client, sends.start(client, tally.sendsOf(bodyBytes)));
-          }
-          return () -> {
-            runs.values().forEach(LoadRun::stop);
-            runs.values().forEach(run -> run.drain(delivery.toNanos()));
-            runs.values().forEach(run -> run.troubles().forEach(System.err::println));
-            runs.keySet().forEach(KeelClient::close);
-          };
-        });
+    return add(() -> {
+      var runs = new HashMap<KeelClient, LoadRun>();
+      for (int i = 0; i < producers; i++) {
+        var client = KeelClient.connect(cluster.endpoints());
+        runs.put(client, sends.start(client, tally.sendsOf(bodyBytes)));
+      }
+      return () -> {
+        runs.values().forEach(LoadRun::stop);
+        runs.values().forEach(run -> run.drain(delivery.toNanos()));
+        runs.values().forEach(run -> run.troubles().forEach(System.err::println));
+        runs.keySet().forEach(KeelClient::close);
+      };
+    });
   }
 
   /** Callers at the leader that send one message per call. */
@@ -122,15 +121,14 @@ final class Loads {
   Loads backlogReader(long messages) {
     createTopic("backlog", 0);
     new Sends("backlog", new byte[256], 4_096).fill(bed.client(), messages);
-    return add(
-        () -> {
-          Thread reader = Daemons.thread(this::readBacklog, "backlog");
-          reader.start();
-          return () -> {
-            reading = false;
-            Waiting.require(Testbed.DEADLINE, () -> !reader.isAlive(), "the reader did not end");
-          };
-        });
+    return add(() -> {
+      Thread reader = Daemons.thread(this::readBacklog, "backlog");
+      reader.start();
+      return () -> {
+        reading = false;
+        Waiting.require(Testbed.DEADLINE, () -> !reader.isAlive(), "the reader did not end");
+      };
+    });
   }
 
   /**
@@ -138,22 +136,20 @@ final class Loads {
    * ended.
    */
   Loads absentFollower() {
-    return add(
-        () -> {
-          Node follower = cluster.followers().get(0);
-          monitor.leaveOut(follower);
-          cluster.kill(follower);
-          return () -> {
-            monitor.loadEnded();
-            long began = System.nanoTime();
-            bed.restart(follower);
-            monitor.takeBack(follower);
-            new CatchUp(bed.client()).await(follower, Testbed.DEADLINE);
-            tally.count(
-                "follower_in_sync_seconds",
-                TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began));
-          };
-        });
+    return add(() -> {
+      Node follower = cluster.followers().get(0);
+      monitor.leaveOut(follower);
+      cluster.kill(follower);
+      return () -> {
+        monitor.loadEnded();
+        long began = System.nanoTime();
+        bed.restart(follower);
+        monitor.takeBack(follower);
+        new CatchUp(bed.client()).await(follower, Testbed.DEADLINE);
+        tally.count(
+            "follower_in_sync_seconds", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began));
+      };
+    });
   }
 
   void start() {
@@ -182,18 +178,17 @@ final class Loads {
   private Loads plain(
       String name, int count, boolean atAllBrokers, Function<Caller, PlainClients.Client> kind) {
     Node leader = cluster.leader();
-    return add(
-        () -> {
-          List<Node> brokers =
-              atAllBrokers
-                  ? cluster.brokers().stream().filter(cluster::isRunning).toList()
-                  : List.of(leader);
-          var clients = new PlainClients(tally);
-          for (int i = 0; i < count; i++) {
-            clients.start(name + "-" + i, List.of(brokers.get(i % brokers.size())), kind);
-          }
-          return clients::close;
-        });
+    return add(() -> {
+      List<Node> brokers =
+          atAllBrokers
+              ? cluster.brokers().stream().filter(cluster::isRunning).toList()
+              : List.of(leader);
+      var clients = new PlainClients(tally);
+      for (int i = 0; i < count; i++) {
+        clients.start(name + "-" + i, List.of(brokers.get(i % brokers.size())), kind);
+      }
+      return clients::close;
+    });
   }
 
   private void readBacklog() {

@@ -61,9 +61,8 @@ final class StressJudge {
     card.add("mb_per_second", result.megabytesPerSecond());
     result
         .failures()
-        .forEach(
-            each ->
-                card.add("failed_" + each.code().toLowerCase(Locale.ROOT), (double) each.calls()));
+        .forEach(each ->
+            card.add("failed_" + each.code().toLowerCase(Locale.ROOT), (double) each.calls()));
     List<String> problems = problems(result);
     problems.forEach(problem -> card.fail("problem", problem));
     card.add("problems", problems.size(), Requirement.ZERO);
@@ -123,13 +122,12 @@ final class StressJudge {
       pids.keySet().retainAll(sample.brokers().keySet());
       sample
           .brokers()
-          .forEach(
-              (broker, sampled) -> {
-                long before = pids.computeIfAbsent(broker, name -> sampled.pid());
-                if (sampled.pid() == 0 || sampled.pid() != before) {
-                  lost.add(broker);
-                }
-              });
+          .forEach((broker, sampled) -> {
+            long before = pids.computeIfAbsent(broker, name -> sampled.pid());
+            if (sampled.pid() == 0 || sampled.pid() != before) {
+              lost.add(broker);
+            }
+          });
     }
     return List.copyOf(lost);
   }

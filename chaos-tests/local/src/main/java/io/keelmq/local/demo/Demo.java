@@ -1,5 +1,6 @@
 package io.keelmq.local.demo;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.keelmq.local.ClientBootstrap;
 import io.keelmq.local.ClusterCommand;
 import io.keelmq.local.ClusterFolder;
@@ -112,6 +113,7 @@ public final class Demo implements Callable<Integer> {
     }
   }
 
+  @FormatMethod
   private static void say(String format, Object... values) {
     System.err.println(String.format(Locale.ROOT, format, values));
   }

@@ -119,10 +119,9 @@ final class DemoConsumerGroup implements AutoCloseable {
   static boolean isSettled(List<QueueProgress> queues) {
     return !queues.isEmpty()
         && queues.stream()
-            .allMatch(
-                queue ->
-                    queue.getCursorOffset() == queue.getEndOffset()
-                        && queue.getLeased() + queue.getReady() + queue.getBlocked() == 0);
+            .allMatch(queue ->
+                queue.getCursorOffset() == queue.getEndOffset()
+                    && queue.getLeased() + queue.getReady() + queue.getBlocked() == 0);
   }
 
   private Path logFile(int number) {

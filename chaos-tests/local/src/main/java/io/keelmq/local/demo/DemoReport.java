@@ -1,5 +1,6 @@
 package io.keelmq.local.demo;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
 import java.util.ArrayList;
@@ -172,6 +173,7 @@ record DemoReport(
     return format("%,d", value);
   }
 
+  @FormatMethod
   private static String format(String pattern, Object... values) {
     return String.format(Locale.ROOT, pattern, values);
   }

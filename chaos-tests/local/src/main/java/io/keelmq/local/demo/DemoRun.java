@@ -146,15 +146,14 @@ final class DemoRun {
     try {
       producer
           .send(message)
-          .whenComplete(
-              (receipt, failure) -> {
-                if (failure == null) {
-                  acks.ack(sentNanos, System.nanoTime());
-                } else {
-                  acks.fail(failure);
-                }
-                inFlight.release();
-              });
+          .whenComplete((receipt, failure) -> {
+            if (failure == null) {
+              acks.ack(sentNanos, System.nanoTime());
+            } else {
+              acks.fail(failure);
+            }
+            inFlight.release();
+          });
     } catch (KeelException e) {
       acks.fail(e);
       inFlight.release();

@@ -99,11 +99,10 @@ record DemoText(String source, List<DemoText.TextFile> files, long lines) {
       return all.map(path -> module.relativize(path).toString())
           .filter(file -> file.endsWith(".class"))
           .sorted()
-          .map(
-              file ->
-                  new TextFile(
-                      module.getFileName() + "/" + file,
-                      ClassDeclarations.of(file.replace(".class", "").replace('/', '.'))))
+          .map(file ->
+              new TextFile(
+                  module.getFileName() + "/" + file,
+                  ClassDeclarations.of(file.replace(".class", "").replace('/', '.'))))
           .filter(file -> !file.lines().isEmpty())
           .toList();
     }

@@ -58,13 +58,12 @@ public final class KubernetesJob {
     var release = new ReleaseHistory(kubernetes, name);
     var brokers = new Servers(kubernetes, name, withoutRepeats());
     var nameServers = new Servers(kubernetes, name + NAME_SERVERS, withoutRepeats());
-    repeat(
-        () -> {
-          brokers.replaceStopped();
-          nameServers.replaceStopped();
-          isNew = !release.hasCluster() && (restored || !release.hasOlderClaim(brokers.pods()));
-          return true;
-        });
+    repeat(() -> {
+      brokers.replaceStopped();
+      nameServers.replaceStopped();
+      isNew = !release.hasCluster() && (restored || !release.hasOlderClaim(brokers.pods()));
+      return true;
+    });
     if (isNew) {
       int exitCode = new ProcessBuilder(command).inheritIO().start().waitFor();
       if (exitCode != 0) {
@@ -75,11 +74,10 @@ public final class KubernetesJob {
           "no cluster is created, because this release or its volume claims have had one. If the"
               + " volumes are empty, restore a backup, or run `keelmq cluster init` in a broker's pod");
     }
-    repeat(
-        () -> {
-          release.recordCluster();
-          return true;
-        });
+    repeat(() -> {
+      release.recordCluster();
+      return true;
+    });
     return 0;
   }
 
@@ -90,11 +88,10 @@ public final class KubernetesJob {
     ApiServer kubernetes = api.get();
     var brokers = new Servers(kubernetes, name, withoutRepeats());
     var nameServers = new Servers(kubernetes, name + NAME_SERVERS, withoutRepeats());
-    repeat(
-        () -> {
-          boolean hasNameServers = nameServers.continueUpdate();
-          return brokers.continueUpdate() && hasNameServers;
-        });
+    repeat(() -> {
+      boolean hasNameServers = nameServers.continueUpdate();
+      return brokers.continueUpdate() && hasNameServers;
+    });
     out.accept("all servers are ready and up to date");
   }
 

@@ -23,18 +23,17 @@ record ServerPod(String name, String uid, boolean outdated, boolean runs, boolea
   static ServerPod of(String name, Optional<JsonElement> found, String revision) {
     return found
         .filter(pod -> part(pod, "metadata", "deletionTimestamp").isEmpty())
-        .map(
-            pod ->
-                new ServerPod(
-                    name,
-                    text(pod, "metadata", "uid"),
-                    !text(pod, "metadata", "labels", "controller-revision-hash").equals(revision),
-                    status(pod, "containerStatuses", "name", CONTAINER)
-                        .filter(ServerPod::runs)
-                        .isPresent(),
-                    status(pod, "conditions", "type", "Ready")
-                        .filter(condition -> text(condition, "status").equals("True"))
-                        .isPresent()))
+        .map(pod ->
+            new ServerPod(
+                name,
+                text(pod, "metadata", "uid"),
+                !text(pod, "metadata", "labels", "controller-revision-hash").equals(revision),
+                status(pod, "containerStatuses", "name", CONTAINER)
+                    .filter(ServerPod::runs)
+                    .isPresent(),
+                status(pod, "conditions", "type", "Ready")
+                    .filter(condition -> text(condition, "status").equals("True"))
+                    .isPresent()))
         .orElse(new ServerPod(name, "", false, false, false));
   }
 

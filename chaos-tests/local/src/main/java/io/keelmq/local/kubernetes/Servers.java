@@ -66,7 +66,8 @@ final class Servers {
         "pods/" + pod.name() + "/eviction",
         """
         {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%s"},
-         "deleteOptions": %s}"""
+         "deleteOptions": %s}\
+        """
             .formatted(pod.name(), onlyIfSame(pod)));
     log.accept("restarting " + pod.name());
   }

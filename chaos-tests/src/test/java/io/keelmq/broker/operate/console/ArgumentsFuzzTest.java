@@ -12,14 +12,13 @@ class ArgumentsFuzzTest {
   void readsOrRefusesARequest() {
     Fuzz.of(
             """
-            {"topic": "orders", "request": {"topic": "orders", "queue": 1, "max": 20}}""")
+            {"topic": "orders", "request": {"topic": "orders", "queue": 1, "max": 20}}\
+            """)
         .refusing(HttpRefusal.class)
-        .text(
-            json -> {
-              Arguments arguments = Arguments.parse(json);
-              return List.of(
-                  arguments.text("topic"),
-                  arguments.read("request", FindMessagesRequest.newBuilder()));
-            });
+        .text(json -> {
+          Arguments arguments = Arguments.parse(json);
+          return List.of(
+              arguments.text("topic"), arguments.read("request", FindMessagesRequest.newBuilder()));
+        });
   }
 }

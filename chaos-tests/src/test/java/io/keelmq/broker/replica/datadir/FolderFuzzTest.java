@@ -157,14 +157,13 @@ class FolderFuzzTest {
             "db/000015.sst=crc32c 89abcdef 1267",
             "log/00000000000000000001.seg=crc32c 89abcdef 64494 last 50 01234567")
         .refusing(BadSnapshotException.class)
-        .text(
-            line -> {
-              int equals = line.indexOf('=');
-              var listed = LocalFileMeta.newBuilder().setChecksum(line.substring(equals + 1));
-              var file = SnapshotFile.of(line.substring(0, Math.max(0, equals)), listed.build());
-              assertTrue(folder.resolve(file.name()).normalize().startsWith(folder), file.name());
-              assertEquals(file, SnapshotFile.of(file.name(), file.listed()));
-              return file;
-            });
+        .text(line -> {
+          int equals = line.indexOf('=');
+          var listed = LocalFileMeta.newBuilder().setChecksum(line.substring(equals + 1));
+          var file = SnapshotFile.of(line.substring(0, Math.max(0, equals)), listed.build());
+          assertTrue(folder.resolve(file.name()).normalize().startsWith(folder), file.name());
+          assertEquals(file, SnapshotFile.of(file.name(), file.listed()));
+          return file;
+        });
   }
 }

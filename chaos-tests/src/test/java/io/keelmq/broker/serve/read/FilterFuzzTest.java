@@ -21,11 +21,10 @@ class FilterFuzzTest {
     Fuzz.of(EXPRESSION, "TAGS = 'x' or a >= .5 and c <> TRUE", "b NOT STARTSWITH 'x' AND c")
         .refusing(FilterSyntaxException.class)
         .inputs(3_000)
-        .text(
-            sql -> {
-              var filter = SqlFilter.compile(sql);
-              return List.of(filter.matches("x", Map.of("a", "1", "b", "x", "c", "true")));
-            });
+        .text(sql -> {
+          var filter = SqlFilter.compile(sql);
+          return List.of(filter.matches("x", Map.of("a", "1", "b", "x", "c", "true")));
+        });
   }
 
   @Test
@@ -38,14 +37,13 @@ class FilterFuzzTest {
   @Test
   void storesTagsAsATextThatMeansTheSame() {
     Fuzz.of("*", "a", "a || b||größe", "*||")
-        .text(
-            tags -> {
-              if (TagFilter.check(tags).isPresent()) {
-                return false;
-              }
-              var stored = TagFilter.of(tags).text().orElseThrow();
-              assertEquals(Optional.of(stored), TagFilter.of(stored.expression()).text());
-              return stored;
-            });
+        .text(tags -> {
+          if (TagFilter.check(tags).isPresent()) {
+            return false;
+          }
+          var stored = TagFilter.of(tags).text().orElseThrow();
+          assertEquals(Optional.of(stored), TagFilter.of(stored.expression()).text());
+          return stored;
+        });
   }
 }

@@ -60,11 +60,10 @@ class RecordFuzzTest {
     // field, whose length the mutations keep correct.
     Fuzz.of(List.of(BytesValue.of(sample.toByteString()).toByteArray()))
         .inputs(inputs)
-        .bytes(
-            field -> {
-              var record = ByteString.copyFrom(field).substring(Math.min(1, field.length));
-              return RecordScan.check(record, 1).isEmpty() && reads(record);
-            });
+        .bytes(field -> {
+          var record = ByteString.copyFrom(field).substring(Math.min(1, field.length));
+          return RecordScan.check(record, 1).isEmpty() && reads(record);
+        });
   }
 
   @Test

@@ -119,7 +119,7 @@ final class ImportCommand extends ParentCommand {
     private void follow(Follower follower, Pace pace) throws IOException {
       var timer = Executors.newSingleThreadScheduledExecutor(Daemons.named("keelmq-import-lag"));
       try {
-        var unused =
+        var _ =
             timer.scheduleWithFixedDelay(
                 () -> follower.progress().ifPresent(last -> print(last, pace)),
                 PROGRESS_SECONDS,
@@ -185,9 +185,8 @@ final class ImportCommand extends ParentCommand {
           note("skipped " + what);
           return;
         }
-        progress.without(
-            () ->
-                root().report(FailureMessages.oneLine("not copied " + what), "IMPORT_INCOMPLETE"));
+        progress.without(() ->
+            root().report(FailureMessages.oneLine("not copied " + what), "IMPORT_INCOMPLETE"));
         incomplete = true;
         failed |= kind.isLoss();
       }

@@ -143,9 +143,8 @@ final class KeelmqCommand extends SharedOptions implements Runnable {
     COMMANDS.stream()
         // Its script has all commands.
         .filter(command -> command != CompletionCommand.class)
-        .filter(
-            command ->
-                args.length > 0 && command.getAnnotation(Command.class).name().equals(args[0]))
+        .filter(command ->
+            args.length > 0 && command.getAnnotation(Command.class).name().equals(args[0]))
         .findFirst()
         .ifPresentOrElse(root::addSubcommand, () -> COMMANDS.forEach(root::addSubcommand));
     return root;

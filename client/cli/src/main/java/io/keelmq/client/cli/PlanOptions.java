@@ -101,19 +101,17 @@ final class PlanOptions {
     var lines = new ArrayList<String>();
     findings.stream()
         .collect(Collectors.groupingBy(Finding::difference, TreeMap::new, Collectors.toList()))
-        .forEach(
-            (difference, cases) -> {
-              lines.add("%s %s: %s".formatted(level(difference), difference, difference.text()));
-              for (Finding each : cases) {
-                lines.add(
-                    "    "
-                        + FailureMessages.oneLine(
-                            each.subject()
-                                + (each.details().isEmpty() ? "" : ": " + each.details())));
-              }
-              lines.add("  to do: " + difference.advice());
-              lines.add("");
-            });
+        .forEach((difference, cases) -> {
+          lines.add("%s %s: %s".formatted(level(difference), difference, difference.text()));
+          for (Finding each : cases) {
+            lines.add(
+                "    "
+                    + FailureMessages.oneLine(
+                        each.subject() + (each.details().isEmpty() ? "" : ": " + each.details())));
+          }
+          lines.add("  to do: " + difference.advice());
+          lines.add("");
+        });
     return lines;
   }
 

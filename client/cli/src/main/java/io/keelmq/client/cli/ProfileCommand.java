@@ -78,25 +78,24 @@ final class ProfileCommand extends ParentCommand {
       var table = new Table("PROFILE", "IN_USE", "ENDPOINTS", "ACCESS_KEY", "TLS");
       new Profiles(console().variables())
           .all()
-          .forEach(
-              (name, values) -> {
-                boolean inUse = name.equals(root().profileName());
-                var object = new Json().put("profile", name).put("in_use", inUse);
-                for (Profiles.Key key : Profiles.Key.values()) {
-                  object.put(key.word().replace('-', '_'), values.getOrDefault(key, ""));
-                }
-                boolean tls =
-                    values.containsKey(Profiles.Key.TLS_CA)
-                        || values.containsKey(Profiles.Key.TLS_CERTIFICATE);
-                table
-                    .row(
-                        name,
-                        inUse ? "yes" : "no",
-                        values.getOrDefault(Profiles.Key.ENDPOINTS, "-"),
-                        values.getOrDefault(Profiles.Key.ACCESS_KEY, "-"),
-                        tls ? "yes" : "no")
-                    .orJson(object);
-              });
+          .forEach((name, values) -> {
+            boolean inUse = name.equals(root().profileName());
+            var object = new Json().put("profile", name).put("in_use", inUse);
+            for (Profiles.Key key : Profiles.Key.values()) {
+              object.put(key.word().replace('-', '_'), values.getOrDefault(key, ""));
+            }
+            boolean tls =
+                values.containsKey(Profiles.Key.TLS_CA)
+                    || values.containsKey(Profiles.Key.TLS_CERTIFICATE);
+            table
+                .row(
+                    name,
+                    inUse ? "yes" : "no",
+                    values.getOrDefault(Profiles.Key.ENDPOINTS, "-"),
+                    values.getOrDefault(Profiles.Key.ACCESS_KEY, "-"),
+                    tls ? "yes" : "no")
+                .orJson(object);
+          });
       printRows(table);
     }
   }

@@ -49,20 +49,19 @@ final class GroupImport {
     followed.keySet().retainAll(names);
     survey
         .groups()
-        .forEach(
-            (name, config) -> {
-              try {
-                if (!names.contains(name)) {
-                  client.admin().createConsumerGroup(config.asGroup(name));
-                  names.add(name);
-                  if (!config.enabled()) {
-                    client.admin().setConsumeEnable(name, false);
-                  }
-                }
-              } catch (RequestRejected e) {
-                failed.accept("group " + name, e);
+        .forEach((name, config) -> {
+          try {
+            if (!names.contains(name)) {
+              client.admin().createConsumerGroup(config.asGroup(name));
+              names.add(name);
+              if (!config.enabled()) {
+                client.admin().setConsumeEnable(name, false);
               }
-            });
+            }
+          } catch (RequestRejected e) {
+            failed.accept("group " + name, e);
+          }
+        });
     present = names;
   }
 
@@ -85,14 +84,13 @@ final class GroupImport {
   List<String> withSomeTopics(Survey survey) {
     return survey.groups().keySet().stream()
         .filter(present::contains)
-        .filter(
-            group -> {
-              ConsumerGroupDescription here = client.admin().describeConsumerGroup(group);
-              return here.getQueuesCount() == 0
-                  && here.getImportedCount() > 0
-                  && survey.topics().keySet().stream()
-                      .anyMatch(topic -> in(topic, here.getImportedList()).isEmpty());
-            })
+        .filter(group -> {
+          ConsumerGroupDescription here = client.admin().describeConsumerGroup(group);
+          return here.getQueuesCount() == 0
+              && here.getImportedCount() > 0
+              && survey.topics().keySet().stream()
+                  .anyMatch(topic -> in(topic, here.getImportedList()).isEmpty());
+        })
         .toList();
   }
 
@@ -118,11 +116,10 @@ final class GroupImport {
     for (String topic : topics) {
       var offsets = new HashMap<SourceQueue, Long>();
       checkpoints(survey, topic)
-          .forEach(
-              queue ->
-                  offsets.put(
-                      queue.from(),
-                      Math.min(queue.prefix().sourceEnd(), survey.committed(group, queue.from()))));
+          .forEach(queue ->
+              offsets.put(
+                  queue.from(),
+                  Math.min(queue.prefix().sourceEnd(), survey.committed(group, queue.from()))));
       // An operator may have removed the group's place, as on the way back.
       boolean placed = !in(topic, here.getImportedList()).isEmpty();
       if (in(topic, here.getQueuesList()).isEmpty()

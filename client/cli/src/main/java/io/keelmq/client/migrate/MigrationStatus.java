@@ -125,21 +125,18 @@ public final class MigrationStatus {
         });
     var progress = new HashMap<String, List<QueueProgress>>();
     var topics = new ArrayList<TopicStatus>();
-    goals.forEach(
-        (topic, ranges) -> {
-          Map<Boolean, List<String>> toMove =
-              surveyed.get().groupsOf(topic).stream()
-                  .collect(
-                      Collectors.partitioningBy(
-                          group ->
-                              GroupImport.in(topic, progress.computeIfAbsent(group, this::progress))
-                                  .isEmpty()));
-          long copied =
-              Checkpoint.read(journal, topic).values().stream().mapToLong(Checkpoint::copies).sum();
-          topics.add(
-              new TopicStatus(
-                  topic, copied, lag(topic, ranges), toMove.get(false), toMove.get(true)));
-        });
+    goals.forEach((topic, ranges) -> {
+      Map<Boolean, List<String>> toMove =
+          surveyed.get().groupsOf(topic).stream()
+              .collect(
+                  Collectors.partitioningBy(group ->
+                      GroupImport.in(topic, progress.computeIfAbsent(group, this::progress))
+                          .isEmpty()));
+      long copied =
+          Checkpoint.read(journal, topic).values().stream().mapToLong(Checkpoint::copies).sum();
+      topics.add(
+          new TopicStatus(topic, copied, lag(topic, ranges), toMove.get(false), toMove.get(true)));
+    });
     return new Overview(topics, List.copyOf(waitsFor));
   }
 
@@ -234,11 +231,10 @@ public final class MigrationStatus {
     }
     for (String topic : topicsOf(survey, group)) {
       Map<SourceQueue, Range> consumed = survey.measure(topic);
-      consumed.replaceAll(
-          (queue, range) ->
-              survey.committed(group, queue) < range.endOffset()
-                  ? new Range(range.firstOffset(), survey.committed(group, queue), 0)
-                  : range);
+      consumed.replaceAll((queue, range) ->
+          survey.committed(group, queue) < range.endOffset()
+              ? new Range(range.firstOffset(), survey.committed(group, queue), 0)
+              : range);
       checkCopied(topic, consumed);
     }
     checkBrokers(survey);
@@ -249,11 +245,10 @@ public final class MigrationStatus {
     try {
       survey
           .consumers(group)
-          .forEach(
-              (place, connected) ->
-                  waitsFor.add(
-                      "RocketMQ lists %d consumers of group %s at %s: stop them"
-                          .formatted(connected.clients().size(), group, place)));
+          .forEach((place, connected) ->
+              waitsFor.add(
+                  "RocketMQ lists %d consumers of group %s at %s: stop them"
+                      .formatted(connected.clients().size(), group, place)));
     } catch (IOException e) {
       waitsFor.add(e.getMessage());
     }

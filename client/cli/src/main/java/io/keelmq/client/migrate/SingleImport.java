@@ -82,10 +82,8 @@ public final class SingleImport {
       migration.copyDelayed(survey, complete, this::failed);
       survey
           .brokers()
-          .forEach(
-              broker ->
-                  reportNew(
-                      migration.delayed(broker).arrived(), "the delayed messages on " + broker));
+          .forEach(broker ->
+              reportNew(migration.delayed(broker).arrived(), "the delayed messages on " + broker));
     }
     if (finishing && migration.only().isEmpty()) {
       migration

@@ -130,9 +130,8 @@ public final class CommandLineRun implements BeforeEachCallback, AfterEachCallba
   }
 
   private static Object field(Object owner, String name) {
-    return assertDoesNotThrow(
-        () ->
-            ReflectionSupport.tryToReadFieldValue(owner.getClass().getDeclaredField(name), owner)
-                .get());
+    return assertDoesNotThrow(() ->
+        ReflectionSupport.tryToReadFieldValue(owner.getClass().getDeclaredField(name), owner)
+            .get());
   }
 }

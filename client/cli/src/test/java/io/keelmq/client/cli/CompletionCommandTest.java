@@ -20,17 +20,17 @@ class CompletionCommandTest {
         folder.resolve("script"),
         keelmq.out()
             + """
-        # It works only while a user presses Tab.
-            compopt() { :; }
-            try() {
-          COMP_LINE="$*" COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
-          _complete_keelmq
-          echo "${COMPREPLY[*]}"
-        }
-        try keelmq defin
-        try keelmq definitions apply --dr
-        try keelmq topic list --prof
-        """);
+            # It works only while a user presses Tab.
+                compopt() { :; }
+                try() {
+              COMP_LINE="$*" COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
+              _complete_keelmq
+              echo "${COMPREPLY[*]}"
+            }
+            try keelmq defin
+            try keelmq definitions apply --dr
+            try keelmq topic list --prof
+            """);
 
     Process bash =
         new ProcessBuilder(Tools.require("bash").toString(), "script")

@@ -291,14 +291,13 @@ public final class FakeTopology implements Topology {
       @Override
       public List<GroupReplica> members() {
         return Stream.of("n1", "n2", "n3")
-            .map(
-                node ->
-                    GroupReplica.newBuilder()
-                        .setNode(node)
-                        .setStage(MemberStage.VOTER)
-                        .setIncarnation(rebuilt && node.equals("n2") ? 2 : 1)
-                        .setClientAddress(node)
-                        .build())
+            .map(node ->
+                GroupReplica.newBuilder()
+                    .setNode(node)
+                    .setStage(MemberStage.VOTER)
+                    .setIncarnation(rebuilt && node.equals("n2") ? 2 : 1)
+                    .setClientAddress(node)
+                    .build())
             .toList();
       }
 

@@ -240,9 +240,8 @@ class KeelmqCommandTest {
 
     assertTrue(
         keelmq.outLines().stream()
-            .anyMatch(
-                line ->
-                    line.matches("ROLE +NODE +STATE +TERM +APPLIED +INCARNATION +VERSION +LEVELS")),
+            .anyMatch(line ->
+                line.matches("ROLE +NODE +STATE +TERM +APPLIED +INCARNATION +VERSION +LEVELS")),
         keelmq::out);
     assertTrue(
         keelmq.outLines().stream().anyMatch(line -> line.matches("leader +n1 +ready +.*")),
@@ -263,7 +262,7 @@ class KeelmqCommandTest {
     assertTrue(lines.size() < 50, keelmq::out);
     assertTrue(groups.get(10).matches("g10 +n1 +2/3 .* n1,n2,n3"), keelmq::out);
     assertTrue(lines.stream().anyMatch(line -> line.matches("n1 +30 +30/30 .*")), keelmq::out);
-    assertEquals("n3: does not answer (all groups)", lines.get(lines.size() - 1));
+    assertEquals("n3: does not answer (all groups)", lines.getLast());
   }
 
   @Test

@@ -343,50 +343,45 @@ final class FakeSource implements Sdk {
     queues.keySet().stream()
         .filter(queue -> queue.broker().equals(broker))
         .collect(Collectors.groupingBy(SourceQueue::topic, Collectors.counting()))
-        .forEach(
-            (topic, count) ->
-                topics.put(
-                    topic,
-                    Map.of(
-                        "readQueueNums",
-                        count,
-                        "writeQueueNums",
-                        count,
-                        "perm",
-                        6,
-                        "attributes",
-                        Map.of("message.type", "NORMAL"))));
+        .forEach((topic, count) ->
+            topics.put(
+                topic,
+                Map.of(
+                    "readQueueNums",
+                    count,
+                    "writeQueueNums",
+                    count,
+                    "perm",
+                    6,
+                    "attributes",
+                    Map.of("message.type", "NORMAL"))));
     return topics;
   }
 
   private Map<String, RemotingJson> offsets(String broker) {
     var table = new TreeMap<String, RemotingJson>();
-    offsets.forEach(
-        (group, its) ->
-            its.forEach(
-                (queue, offset) -> {
-                  if (queue.broker().equals(broker)) {
-                    table
-                        .computeIfAbsent(queue.topic() + "@" + group, key -> new RemotingJson())
-                        .put(queue.number(), offset);
-                  }
-                }));
+    offsets.forEach((group, its) ->
+        its.forEach((queue, offset) -> {
+          if (queue.broker().equals(broker)) {
+            table
+                .computeIfAbsent(queue.topic() + "@" + group, key -> new RemotingJson())
+                .put(queue.number(), offset);
+          }
+        }));
     return table;
   }
 
   private RemotingJson ranges(String broker, String topic) {
     var table = new RemotingJson();
-    queues.forEach(
-        (name, queue) -> {
-          if (name.broker().equals(broker) && name.topic().equals(topic)) {
-            long last =
-                queue.messages.isEmpty() ? 0 : queue.messages.lastEntry().getValue().storeMillis();
-            table.put(
-                new MessageQueue(topic, broker, name.number()),
-                Map.of(
-                    "minOffset", queue.first, "maxOffset", queue.end, "lastUpdateTimestamp", last));
-          }
-        });
+    queues.forEach((name, queue) -> {
+      if (name.broker().equals(broker) && name.topic().equals(topic)) {
+        long last =
+            queue.messages.isEmpty() ? 0 : queue.messages.lastEntry().getValue().storeMillis();
+        table.put(
+            new MessageQueue(topic, broker, name.number()),
+            Map.of("minOffset", queue.first, "maxOffset", queue.end, "lastUpdateTimestamp", last));
+      }
+    });
     return table;
   }
 

@@ -706,8 +706,7 @@ class LiveImportTest extends ImportRig {
   private static void sendMany() {
     try (Producer producer = KEEL.client().producer().open()) {
       for (int sent = 0; sent < 10_000; sent++) {
-        var unused =
-            producer.send(OutgoingMessage.builder("orders").queue(0).body("direct").build());
+        var _ = producer.send(OutgoingMessage.builder("orders").queue(0).body("direct").build());
       }
     }
   }
@@ -715,13 +714,12 @@ class LiveImportTest extends ImportRig {
   /** Body, queue and due time of each. */
   private static List<String> pending(String topic) {
     return find(FindMessagesRequest.newBuilder().setTopic(topic).setPending(true)).stream()
-        .map(
-            found ->
-                found.getMessage().getBody().toStringUtf8()
-                    + " "
-                    + found.getQueue()
-                    + " "
-                    + found.getPending().getDueMillis())
+        .map(found ->
+            found.getMessage().getBody().toStringUtf8()
+                + " "
+                + found.getQueue()
+                + " "
+                + found.getPending().getDueMillis())
         .sorted()
         .toList();
   }

@@ -64,12 +64,11 @@ class SingleImportTest extends ImportRig {
   @Test
   void continuesWithoutCopiesAndNeverMovesAGroupBack() throws IOException {
     fill(10);
-    beforePull(
-        offset -> {
-          if (offset > 100) {
-            throw new IOException("planted");
-          }
-        });
+    beforePull(offset -> {
+      if (offset > 100) {
+        throw new IOException("planted");
+      }
+    });
     assertFails("planted");
     beforePull(offset -> {});
 
@@ -263,17 +262,16 @@ class SingleImportTest extends ImportRig {
     var reads = new AtomicInteger();
     var bothQueues = new Phaser(2);
     // No copy can be stored for most of the pages, and both queues keep in step.
-    beforePull(
-        offset -> {
-          int read = reads.incrementAndGet();
-          if (read == 5) {
-            KEEL.pause();
-          } else if (read == 40) {
-            KEEL.resume();
-          }
-          int phase = bothQueues.arrive();
-          Progress.until(bothQueues::getPhase, reached -> reached > phase);
-        });
+    beforePull(offset -> {
+      int read = reads.incrementAndGet();
+      if (read == 5) {
+        KEEL.pause();
+      } else if (read == 40) {
+        KEEL.resume();
+      }
+      int phase = bothQueues.arrive();
+      Progress.until(bothQueues::getPhase, reached -> reached > phase);
+    });
 
     assertEquals(200, copy().copied());
   }
@@ -282,13 +280,12 @@ class SingleImportTest extends ImportRig {
   void refusesASecondImportOfTheSameTopic() throws IOException {
     fill(10);
     var second = new RecordedReport();
-    beforePull(
-        offset -> {
-          try (var migration =
-              Migration.open(source.connect(), client, Migration.Mode.ONCE, List.of(), second)) {
-            new SingleImport(migration, this).run();
-          }
-        });
+    beforePull(offset -> {
+      try (var migration =
+          Migration.open(source.connect(), client, Migration.Mode.ONCE, List.of(), second)) {
+        new SingleImport(migration, this).run();
+      }
+    });
 
     assertEquals(new Result(20, 0, 0, 0, 1), copy());
     second.assertHas("another import is copying it");

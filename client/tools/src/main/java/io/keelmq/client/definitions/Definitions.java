@@ -68,10 +68,9 @@ public final class Definitions {
     }
     Optional<AccessList> access = access();
     if (access.isEmpty()) {
-      ofAccess.forEach(
-          line ->
-              plan.addConflict(
-                  line.word(), "in line " + line.number(), "only a super user may apply it"));
+      ofAccess.forEach(line ->
+          plan.addConflict(
+              line.word(), "in line " + line.number(), "only a super user may apply it"));
       return plan;
     }
     compare(new QuotaLimits(admin, access.get()), file, plan);
@@ -101,14 +100,11 @@ public final class Definitions {
   }
 
   private static void put(Json line, String name, Object value) {
-    if (value instanceof Number number) {
-      line.put(name, number.longValue());
-    } else if (value instanceof Boolean flag) {
-      line.put(name, flag.booleanValue());
-    } else if (value instanceof List<?> texts) {
-      line.putTexts(name, texts.stream().map(Object::toString).toList());
-    } else {
-      line.put(name, value.toString());
+    switch (value) {
+      case Number number -> line.put(name, number.longValue());
+      case Boolean flag -> line.put(name, flag.booleanValue());
+      case List<?> texts -> line.putTexts(name, texts.stream().map(Object::toString).toList());
+      default -> line.put(name, value.toString());
     }
   }
 

@@ -36,10 +36,9 @@ public final class DefinitionsFile {
             WORDS.stream()
                 .filter(fields::has)
                 .findFirst()
-                .orElseThrow(
-                    () ->
-                        new IllegalArgumentException(
-                            "expected one of the fields " + String.join(", ", WORDS)));
+                .orElseThrow(() ->
+                    new IllegalArgumentException(
+                        "expected one of the fields " + String.join(", ", WORDS)));
         file.lines.add(new Line(number, word, fields));
       } catch (IllegalArgumentException e) {
         throw inLine(number, e);

@@ -92,12 +92,11 @@ public final class Plan {
         Stream.concat(after.keySet().stream(), before.keySet().stream())
             .distinct()
             .filter(field -> !text(before, field).equals(text(after, field)))
-            .map(
-                field ->
-                    field
-                        + " "
-                        + (now.isEmpty() ? "" : text(before, field) + " -> ")
-                        + text(after, field))
+            .map(field ->
+                field
+                    + " "
+                    + (now.isEmpty() ? "" : text(before, field) + " -> ")
+                    + text(after, field))
             .collect(Collectors.joining(", "));
     changes.add(new Row(now.isEmpty() ? "create" : "change", kind.word(), name, details));
     steps.add(() -> kind.store(now, wanted));

@@ -42,13 +42,12 @@ record Topics(Admin admin, Inspector inspector) implements Kind<Topic> {
     // Closed queues are a result of moves, and another cluster does not need them.
     return admin.topics().stream()
         .filter(topic -> !ResourceNames.hasCopies(topic.getTopic()))
-        .map(
-            topic ->
-                topic.toBuilder()
-                    .setQueues(TopicLayout.openQueues(topic))
-                    .clearSpread()
-                    .clearGrowths()
-                    .build())
+        .map(topic ->
+            topic.toBuilder()
+                .setQueues(TopicLayout.openQueues(topic))
+                .clearSpread()
+                .clearGrowths()
+                .build())
         .toList();
   }
 

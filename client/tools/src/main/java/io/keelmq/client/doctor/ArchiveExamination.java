@@ -37,14 +37,13 @@ public final class ArchiveExamination {
     var findings = new ArrayList<Finding>();
     String name = group.route().getBrokerGroup();
     archiveOf(group)
-        .ifPresent(
-            archive -> {
-              damaged(group).ifPresent(findings::add);
-              differentUrls(group).ifPresent(findings::add);
-              statuses(group).forEach(status -> unavailable(status).ifPresent(findings::add));
-              lags(name, archive).ifPresent(findings::add);
-              inherited(name, archive).ifPresent(findings::add);
-            });
+        .ifPresent(archive -> {
+          damaged(group).ifPresent(findings::add);
+          differentUrls(group).ifPresent(findings::add);
+          statuses(group).forEach(status -> unavailable(status).ifPresent(findings::add));
+          lags(name, archive).ifPresent(findings::add);
+          inherited(name, archive).ifPresent(findings::add);
+        });
     return findings;
   }
 
@@ -58,14 +57,13 @@ public final class ArchiveExamination {
         .flatMap(status -> status.getArchive().getDamagedList().stream())
         .forEach(object -> problems.put(object.getName(), object.getProblem()));
     return Optional.ofNullable(problems.firstEntry())
-        .map(
-            first ->
-                Finding.critical(
-                    Kind.ARCHIVE_DAMAGED,
-                    group.route().getBrokerGroup(),
-                    "cannot read %d of its archived objects, so consumers wait and readers fail: %s"
-                        .formatted(problems.size(), first.getValue()),
-                    "restore the objects in the store, and run `keelmq archive verify`"));
+        .map(first ->
+            Finding.critical(
+                Kind.ARCHIVE_DAMAGED,
+                group.route().getBrokerGroup(),
+                "cannot read %d of its archived objects, so consumers wait and readers fail: %s"
+                    .formatted(problems.size(), first.getValue()),
+                "restore the objects in the store, and run `keelmq archive verify`"));
   }
 
   private static Optional<Finding> differentUrls(GroupState group) {
@@ -73,18 +71,16 @@ public final class ArchiveExamination {
     // A replica without data has not opened its archive yet.
     statuses(group)
         .filter(ReplicaStatus::getReady)
-        .forEach(
-            status ->
-                nodesByUrl
-                    .computeIfAbsent(status.getArchive().getUrl(), url -> new ArrayList<>())
-                    .add(status.getNode()));
+        .forEach(status ->
+            nodesByUrl
+                .computeIfAbsent(status.getArchive().getUrl(), url -> new ArrayList<>())
+                .add(status.getNode()));
     if (nodesByUrl.size() < 2 && !nodesByUrl.containsKey("")) {
       return Optional.empty();
     }
     var parts = new ArrayList<String>();
-    nodesByUrl.forEach(
-        (url, nodes) ->
-            parts.add((url.isEmpty() ? "none" : url) + " at " + String.join(", ", nodes)));
+    nodesByUrl.forEach((url, nodes) ->
+        parts.add((url.isEmpty() ? "none" : url) + " at " + String.join(", ", nodes)));
     return Optional.of(
         Finding.warning(
             Kind.ARCHIVE_URL_DIFFERS,
@@ -96,13 +92,12 @@ public final class ArchiveExamination {
   private static Optional<Finding> unavailable(ReplicaStatus status) {
     return Optional.of(status.getArchive().getLastError())
         .filter(error -> !error.isEmpty() && !status.getArchive().getUrl().isEmpty())
-        .map(
-            error ->
-                Finding.warning(
-                    Kind.ARCHIVE_UNAVAILABLE,
-                    status.getNode(),
-                    "cannot use the archive, so old reads wait and its disk fills: " + error,
-                    "check the store, the network to it, and the credentials"));
+        .map(error ->
+            Finding.warning(
+                Kind.ARCHIVE_UNAVAILABLE,
+                status.getNode(),
+                "cannot use the archive, so old reads wait and its disk fills: " + error,
+                "check the store, the network to it, and the credentials"));
   }
 
   private static Optional<Finding> lags(String group, ArchiveStatus archive) {

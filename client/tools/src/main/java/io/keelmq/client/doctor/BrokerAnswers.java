@@ -45,12 +45,11 @@ public record BrokerAnswers<T>(SortedMap<String, T> answers, List<String> silent
       }
     }
     var answers = new TreeMap<String, T>();
-    addresses.forEach(
-        (node, address) -> {
-          if (isAsked.test(node)) {
-            answer(question, node, address).ifPresent(answer -> answers.put(node, answer));
-          }
-        });
+    addresses.forEach((node, address) -> {
+      if (isAsked.test(node)) {
+        answer(question, node, address).ifPresent(answer -> answers.put(node, answer));
+      }
+    });
     return new BrokerAnswers<>(
         answers,
         nodes.stream().filter(isAsked).filter(node -> !answers.containsKey(node)).toList());

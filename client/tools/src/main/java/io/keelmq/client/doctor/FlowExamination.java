@@ -47,43 +47,39 @@ final class FlowExamination {
     var pages = new TreeMap<String, OpsPage>();
     observation
         .replicas()
-        .forEach(
-            replica ->
-                observation
-                    .page(replica.route())
-                    .ifPresent(page -> pages.put(replica.route().getNode(), page)));
-    pages.forEach(
-        (node, page) -> {
-          for (Problem problem : page.problems()) {
-            if (problem.getCause() == Problem.Cause.LEADER_OVERLOADED) {
-              findings.add(
-                  Finding.note(
-                      Kind.LEADER_OVERLOADED,
-                      node,
-                      "is overloaded as a leader: sends took over a second or found no memory (%d)"
-                          .formatted(problem.getCount()),
-                      "check the disks and CPUs of its group; add a broker group, or slow the producers down"));
-            } else if (topics.test(problem.getTopic())) {
-              counts.merge(problem.toBuilder().clearCount().build(), problem.getCount(), Long::sum);
-            }
-          }
-        });
-    counts.forEach(
-        (problem, count) ->
-            advice(observation, problem, count)
-                .ifPresent(
-                    text ->
-                        findings.add(
-                            new Finding(
-                                problem.getCause() == Problem.Cause.MESSAGES_LOST
-                                    ? Finding.Severity.WARNING
-                                    : Finding.Severity.NOTE,
-                                Kind.valueOf(problem.getCause().name()),
-                                problem.getConsumerGroup().isEmpty()
-                                    ? problem.getTopic()
-                                    : problem.getConsumerGroup(),
-                                text.found() + detail(observation, problem),
-                                text.action() + parking(observation, problem)))));
+        .forEach(replica ->
+            observation
+                .page(replica.route())
+                .ifPresent(page -> pages.put(replica.route().getNode(), page)));
+    pages.forEach((node, page) -> {
+      for (Problem problem : page.problems()) {
+        if (problem.getCause() == Problem.Cause.LEADER_OVERLOADED) {
+          findings.add(
+              Finding.note(
+                  Kind.LEADER_OVERLOADED,
+                  node,
+                  "is overloaded as a leader: sends took over a second or found no memory (%d)"
+                      .formatted(problem.getCount()),
+                  "check the disks and CPUs of its group; add a broker group, or slow the producers down"));
+        } else if (topics.test(problem.getTopic())) {
+          counts.merge(problem.toBuilder().clearCount().build(), problem.getCount(), Long::sum);
+        }
+      }
+    });
+    counts.forEach((problem, count) ->
+        advice(observation, problem, count)
+            .ifPresent(text ->
+                findings.add(
+                    new Finding(
+                        problem.getCause() == Problem.Cause.MESSAGES_LOST
+                            ? Finding.Severity.WARNING
+                            : Finding.Severity.NOTE,
+                        Kind.valueOf(problem.getCause().name()),
+                        problem.getConsumerGroup().isEmpty()
+                            ? problem.getTopic()
+                            : problem.getConsumerGroup(),
+                        text.found() + detail(observation, problem),
+                        text.action() + parking(observation, problem)))));
     return findings;
   }
 
@@ -245,14 +241,13 @@ final class FlowExamination {
     return detailed(observation, problem)
         .filter(Problem::hasBlocker)
         .findFirst()
-        .map(
-            each ->
-                "; if the message is at fault, `keelmq group park %s --topic %s --queue %d --offset %d` makes it a dead letter and frees the others"
-                    .formatted(
-                        each.getConsumerGroup(),
-                        each.getTopic(),
-                        each.getBlocker().getQueue(),
-                        each.getBlocker().getOffset()))
+        .map(each ->
+            "; if the message is at fault, `keelmq group park %s --topic %s --queue %d --offset %d` makes it a dead letter and frees the others"
+                .formatted(
+                    each.getConsumerGroup(),
+                    each.getTopic(),
+                    each.getBlocker().getQueue(),
+                    each.getBlocker().getOffset()))
         .orElse("");
   }
 
@@ -273,15 +268,14 @@ final class FlowExamination {
 
   private static Stream<Problem> detailed(Observation observation, Problem problem) {
     return observation.detailed().stream()
-        .filter(
-            each ->
-                each.toBuilder()
-                    .clearCount()
-                    .clearDetail()
-                    .clearReasons()
-                    .clearBlocker()
-                    .build()
-                    .equals(problem));
+        .filter(each ->
+            each.toBuilder()
+                .clearCount()
+                .clearDetail()
+                .clearReasons()
+                .clearBlocker()
+                .build()
+                .equals(problem));
   }
 
   private static String waits(Observation observation, Problem problem) {

@@ -1,5 +1,6 @@
 package io.keelmq.client.doctor;
 
+import com.google.errorprone.annotations.FormatMethod;
 import io.keelmq.client.ClusterStatus.ReplicaState;
 import io.keelmq.client.doctor.Finding.Kind;
 import io.keelmq.v1.ReplicaStatus;
@@ -41,17 +42,16 @@ final class MachineExamination {
 
   private static void examine(String node, OpsPage page, List<Finding> findings) {
     page.fsyncMillis()
-        .ifPresent(
-            millis -> {
-              if (millis >= SLOW_FSYNC_MILLIS) {
-                findings.add(
-                    Finding.warning(
-                        Kind.SLOW_FSYNC,
-                        node,
-                        text("the latest fsyncs of its log took about %.1f ms each", millis),
-                        "put data.dir on a dedicated disk whose write cache survives a power loss"));
-              }
-            });
+        .ifPresent(millis -> {
+          if (millis >= SLOW_FSYNC_MILLIS) {
+            findings.add(
+                Finding.warning(
+                    Kind.SLOW_FSYNC,
+                    node,
+                    text("the latest fsyncs of its log took about %.1f ms each", millis),
+                    "put data.dir on a dedicated disk whose write cache survives a power loss"));
+          }
+        });
     if (page.diskRepairs() > 0) {
       findings.add(
           Finding.note(
@@ -63,26 +63,24 @@ final class MachineExamination {
               "look for \"leaves its group\" in its log; if the disk was not full and fails again, replace it"));
     }
     page.outOfMemory()
-        .ifPresent(
-            reason ->
-                findings.add(
-                    Finding.warning(
-                        Kind.OUT_OF_MEMORY,
-                        node,
-                        reason,
-                        "raise memory=SIZE of its broker; the metric keelmq_memory_peak_bytes shows what uses it")));
+        .ifPresent(reason ->
+            findings.add(
+                Finding.warning(
+                    Kind.OUT_OF_MEMORY,
+                    node,
+                    reason,
+                    "raise memory=SIZE of its broker; the metric keelmq_memory_peak_bytes shows what uses it")));
     page.diskFreeBytes()
-        .ifPresent(
-            free -> {
-              String found = text("its disk has %.0f MiB free", free / MIB);
-              String action =
-                  "free or add disk space before the disk is full; delete topics or shorten their retention";
-              if (free < FULL_DISK_BYTES) {
-                findings.add(Finding.critical(Kind.LOW_DISK, node, found, action));
-              } else if (free < LOW_DISK_BYTES) {
-                findings.add(Finding.warning(Kind.LOW_DISK, node, found, action));
-              }
-            });
+        .ifPresent(free -> {
+          String found = text("its disk has %.0f MiB free", free / MIB);
+          String action =
+              "free or add disk space before the disk is full; delete topics or shorten their retention";
+          if (free < FULL_DISK_BYTES) {
+            findings.add(Finding.critical(Kind.LOW_DISK, node, found, action));
+          } else if (free < LOW_DISK_BYTES) {
+            findings.add(Finding.warning(Kind.LOW_DISK, node, found, action));
+          }
+        });
   }
 
   private static void notReported(
@@ -122,10 +120,8 @@ final class MachineExamination {
     for (ReplicaState replica : observation.replicas()) {
       observation
           .page(replica.route())
-          .ifPresent(
-              page ->
-                  page.skewMillis()
-                      .ifPresent(millis -> skews.put(replica.route().getNode(), millis)));
+          .ifPresent(page ->
+              page.skewMillis().ifPresent(millis -> skews.put(replica.route().getNode(), millis)));
     }
     // A clock that its own group has outvoted is wrong, whatever this machine's clock says.
     for (ReplicaState replica : observation.replicas()) {
@@ -146,12 +142,11 @@ final class MachineExamination {
       findings.add(skewed("this machine", -lowest, "the replicas'"));
       return;
     }
-    skews.forEach(
-        (node, millis) -> {
-          if (Math.abs(millis) > MAX_SKEW_MILLIS) {
-            findings.add(skewed(node, millis, "this machine's"));
-          }
-        });
+    skews.forEach((node, millis) -> {
+      if (Math.abs(millis) > MAX_SKEW_MILLIS) {
+        findings.add(skewed(node, millis, "this machine's"));
+      }
+    });
   }
 
   private static Finding skewed(String subject, double millis, String others) {
@@ -182,6 +177,7 @@ final class MachineExamination {
     }
   }
 
+  @FormatMethod
   private static String text(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
   }

@@ -87,13 +87,12 @@ final class NameServerExamination {
     String connect =
         "check that every replica reaches every name server: name.servers and the network between them";
     differ(reported, BrokerGroupRoute::getClusterId, "assign it to different clusters")
-        .map(
-            found ->
-                Finding.critical(
-                    Kind.CLUSTERS_DIFFER,
-                    group,
-                    found,
-                    "configure brokers and clients with the name servers of one cluster only"))
+        .map(found ->
+            Finding.critical(
+                Kind.CLUSTERS_DIFFER,
+                group,
+                found,
+                "configure brokers and clients with the name servers of one cluster only"))
         .ifPresent(findings::add);
     differ(
             reported,
@@ -105,13 +104,12 @@ final class NameServerExamination {
         .map(found -> Finding.warning(Kind.REPLICAS_DIFFER, group, found, connect))
         .ifPresent(findings::add);
     differ(reported, NameServerExamination::topics, "report different topics")
-        .map(
-            found ->
-                Finding.warning(
-                    Kind.TOPICS_DIFFER,
-                    group,
-                    found,
-                    "restart the name server with the older topics; it stores nothing and gets them from the brokers"))
+        .map(found ->
+            Finding.warning(
+                Kind.TOPICS_DIFFER,
+                group,
+                found,
+                "restart the name server with the older topics; it stores nothing and gets them from the brokers"))
         .ifPresent(findings::add);
   }
 

@@ -215,11 +215,10 @@ public final class NetworkProbe implements Examination.Probe {
     }
     try {
       return activity.get().getProblemsList().stream()
-          .filter(
-              problem ->
-                  !problem.getDetail().isEmpty()
-                      || problem.getReasonsCount() > 0
-                      || problem.hasBlocker())
+          .filter(problem ->
+              !problem.getDetail().isEmpty()
+                  || problem.getReasonsCount() > 0
+                  || problem.hasBlocker())
           .toList();
     } catch (KeelException e) {
       // The findings have only their counts.
@@ -238,9 +237,8 @@ public final class NetworkProbe implements Examination.Probe {
   /** The metrics of a broker: from its client port, if its ops port needs TLS or a login. */
   public Optional<OpsPage> pageOf(ReplicaState replica) {
     return page(replica.route().getOpsAddress())
-        .or(
-            () ->
-                replica.reachable() ? asked(replica.route().getClientAddress()) : Optional.empty());
+        .or(() ->
+            replica.reachable() ? asked(replica.route().getClientAddress()) : Optional.empty());
   }
 
   private AddressSeen seen(String text) {

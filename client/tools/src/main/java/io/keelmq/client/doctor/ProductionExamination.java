@@ -36,9 +36,8 @@ public final class ProductionExamination {
     for (ClusterStatus.GroupState group : status.groups()) {
       group.replicas().stream()
           .filter(replica -> replica.reports() || replica.reachable())
-          .forEach(
-              replica ->
-                  servers.put(replica.route().getNode(), replica.route().getClientAddress()));
+          .forEach(replica ->
+              servers.put(replica.route().getNode(), replica.route().getClientAddress()));
       if (Math.max(group.replicas().size(), group.members().size()) < LEAST_REPLICAS) {
         findings.add(
             gap(
@@ -57,28 +56,26 @@ public final class ProductionExamination {
     }
     // Servers usually have the same settings, so each gap is listed once.
     var having = new LinkedHashMap<ServerDescription.Gap, List<String>>();
-    servers.forEach(
-        (name, address) -> {
-          try {
-            describe
-                .apply(address)
-                .getGapsList()
-                .forEach(gap -> having.computeIfAbsent(gap, first -> new ArrayList<>()).add(name));
-          } catch (KeelException e) {
-            findings.add(
-                gap(
-                    name,
-                    "could not be checked: " + e.getMessage(),
-                    "start or upgrade it, and use a user with Get on Cluster:*"));
-          }
-        });
-    having.forEach(
-        (gap, names) ->
-            findings.add(
-                gap(
-                    (names.size() > 1 ? "each of " : "") + String.join(", ", names),
-                    gap.getFound(),
-                    gap.getAction())));
+    servers.forEach((name, address) -> {
+      try {
+        describe
+            .apply(address)
+            .getGapsList()
+            .forEach(gap -> having.computeIfAbsent(gap, first -> new ArrayList<>()).add(name));
+      } catch (KeelException e) {
+        findings.add(
+            gap(
+                name,
+                "could not be checked: " + e.getMessage(),
+                "start or upgrade it, and use a user with Get on Cluster:*"));
+      }
+    });
+    having.forEach((gap, names) ->
+        findings.add(
+            gap(
+                (names.size() > 1 ? "each of " : "") + String.join(", ", names),
+                gap.getFound(),
+                gap.getAction())));
     return findings;
   }
 

@@ -43,9 +43,8 @@ final class RowExamination {
   List<Finding> findings() {
     Optional<Difference> first =
         checksumReports.stream()
-            .flatMap(
-                one ->
-                    checksumReports.stream().flatMap(other -> one.differenceFrom(other).stream()))
+            .flatMap(one ->
+                checksumReports.stream().flatMap(other -> one.differenceFrom(other).stream()))
             .min(Comparator.comparingLong(Difference::entry));
     return first.map(this::differ).map(List::of).orElse(List.of());
   }

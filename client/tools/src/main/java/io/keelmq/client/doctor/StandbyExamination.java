@@ -30,11 +30,10 @@ public final class StandbyExamination {
     List<ReplicaStatus> reported =
         group.replicas().stream().flatMap(replica -> replica.status().stream()).toList();
     return standbys(group).stream()
-        .map(
-            node ->
-                lag(
-                    node,
-                    reported.stream().filter(status -> status.getNode().equals(node)).findFirst()))
+        .map(node ->
+            lag(
+                node,
+                reported.stream().filter(status -> status.getNode().equals(node)).findFirst()))
         .toList();
   }
 
@@ -84,17 +83,16 @@ public final class StandbyExamination {
     return status.groups().stream()
         .filter(
             group -> standby.isPresent() && !group.members().isEmpty() && standbys(group).isEmpty())
-        .map(
-            group ->
-                Finding.warning(
-                    Kind.STANDBY_MISSING,
-                    group.route().getBrokerGroup(),
-                    "has no standby, although other groups have one",
-                    "keelmq cluster standby %s --raft %s --client %s"
-                        .formatted(
-                            standby.get().getNode(),
-                            standby.get().getRaftAddress(),
-                            standby.get().getClientAddress())))
+        .map(group ->
+            Finding.warning(
+                Kind.STANDBY_MISSING,
+                group.route().getBrokerGroup(),
+                "has no standby, although other groups have one",
+                "keelmq cluster standby %s --raft %s --client %s"
+                    .formatted(
+                        standby.get().getNode(),
+                        standby.get().getRaftAddress(),
+                        standby.get().getClientAddress())))
         .toList();
   }
 }

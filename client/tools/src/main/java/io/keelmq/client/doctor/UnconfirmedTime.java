@@ -17,16 +17,13 @@ public record UnconfirmedTime(String brokerGroup, SkippedTime skipped) {
   /** As the leaders report it. */
   public static List<UnconfirmedTime> of(ClusterStatus status) {
     return status.groups().stream()
-        .flatMap(
-            group ->
-                group.replicas().stream()
-                    .flatMap(replica -> replica.status().stream())
-                    .filter(ReplicaStatus::hasSkippedTime)
-                    .limit(1)
-                    .map(
-                        leader ->
-                            new UnconfirmedTime(
-                                group.route().getBrokerGroup(), leader.getSkippedTime())))
+        .flatMap(group ->
+            group.replicas().stream()
+                .flatMap(replica -> replica.status().stream())
+                .filter(ReplicaStatus::hasSkippedTime)
+                .limit(1)
+                .map(leader ->
+                    new UnconfirmedTime(group.route().getBrokerGroup(), leader.getSkippedTime())))
         .toList();
   }
 
@@ -58,9 +55,8 @@ public record UnconfirmedTime(String brokerGroup, SkippedTime skipped) {
   private String messages() {
     String topics =
         skipped.getTopicsList().stream()
-            .map(
-                loss ->
-                    String.format(Locale.ROOT, "%,d of %s", loss.getMessages(), loss.getTopic()))
+            .map(loss ->
+                String.format(Locale.ROOT, "%,d of %s", loss.getMessages(), loss.getTopic()))
             .collect(Collectors.joining(", "));
     return count(List.of(this)) + (topics.isEmpty() ? "" : " (" + topics + ")");
   }

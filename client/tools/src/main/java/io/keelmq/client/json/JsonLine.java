@@ -81,16 +81,14 @@ public final class JsonLine {
   /** One of some words, in any case. Returns it as the list has it. */
   public Optional<String> choice(String name, String... words) {
     return text(name)
-        .map(
-            text ->
-                Stream.of(words)
-                    .filter(text::equalsIgnoreCase)
-                    .findAny()
-                    .orElseThrow(
-                        () ->
-                            new IllegalArgumentException(
-                                "%s \"%.64s\": expected one of %s"
-                                    .formatted(name, text, String.join(", ", words)))));
+        .map(text ->
+            Stream.of(words)
+                .filter(text::equalsIgnoreCase)
+                .findAny()
+                .orElseThrow(() ->
+                    new IllegalArgumentException(
+                        "%s \"%.64s\": expected one of %s"
+                            .formatted(name, text, String.join(", ", words)))));
   }
 
   /** Refuses the fields that no other method has read, such as misspelled ones. */

@@ -16,9 +16,8 @@ class RefusalExaminationTest {
     List<Finding> findings =
         examine(
                 IntStream.of(4, 1, 2, 3, 1)
-                    .mapToObj(
-                        age ->
-                            refusal(Cause.COMMIT_IGNORED, age).setConsumerGroup("billing").build())
+                    .mapToObj(age ->
+                        refusal(Cause.COMMIT_IGNORED, age).setConsumerGroup("billing").build())
                     .toList())
             .findings();
 

@@ -28,12 +28,9 @@ class RowExaminationTest {
   }
 
   private void otherRowsAtN3() {
-    cluster.statuses.forEach(
-        (node, status) ->
-            status.addRowSums(
-                StateDigest.newBuilder()
-                    .setIndex(49_500)
-                    .setDigest(node.equals("n3") ? "s3" : "s1")));
+    cluster.statuses.forEach((node, status) ->
+        status.addRowSums(
+            StateDigest.newBuilder().setIndex(49_500).setDigest(node.equals("n3") ? "s3" : "s1")));
   }
 
   @Test

@@ -210,23 +210,20 @@ public final class SoundCluster {
     }
     var replicas =
         routes.values().stream()
-            .map(
-                each ->
-                    silent.containsKey(each.getNode())
-                        ? new ReplicaState(
-                            each.build(), Optional.empty(), silent.get(each.getNode()))
-                        : new ReplicaState(
-                            each.build(), Optional.of(statuses.get(each.getNode()).build()), ""))
+            .map(each ->
+                silent.containsKey(each.getNode())
+                    ? new ReplicaState(each.build(), Optional.empty(), silent.get(each.getNode()))
+                    : new ReplicaState(
+                        each.build(), Optional.of(statuses.get(each.getNode()).build()), ""))
             .toList();
     var group =
         new GroupState(
             route, replicas, members.values().stream().map(GroupReplica.Builder::build).toList());
     Map<String, OpsPage> seen = new TreeMap<>();
-    pages.forEach(
-        (node, lines) ->
-            seen.put(
-                routes.get(node).getOpsAddress(),
-                new OpsPage(lines, NOW_MILLIS - 20, NOW_MILLIS + 20)));
+    pages.forEach((node, lines) ->
+        seen.put(
+            routes.get(node).getOpsAddress(),
+            new OpsPage(lines, NOW_MILLIS - 20, NOW_MILLIS + 20)));
     return new Observation(
         new ClusterStatus(servers, empty ? List.of() : List.of(group)),
         addresses,

@@ -82,7 +82,7 @@ public final class ReadTurns {
       if (!isEndScheduled) {
         isEndScheduled = true;
         // A task that executes itself again would run again before the loop reads.
-        var unused = loop.schedule(this::endRound, 0, TimeUnit.NANOSECONDS);
+        var _ = loop.schedule(this::endRound, 0, TimeUnit.NANOSECONDS);
       }
     }
 

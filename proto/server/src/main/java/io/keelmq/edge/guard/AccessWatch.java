@@ -57,18 +57,15 @@ public final class AccessWatch implements AutoCloseable {
   /** Watches the first of these client addresses, also again after a failure, and no others. */
   public synchronized void follow(List<String> brokers) {
     List<String> wanted = brokers.stream().distinct().limit(closed ? 0 : MAX_SOURCES).toList();
-    watches.forEach(
-        (broker, watch) -> {
-          if (!wanted.contains(broker)) {
-            watch.channel().shutdownNow();
-          }
-        });
+    watches.forEach((broker, watch) -> {
+      if (!wanted.contains(broker)) {
+        watch.channel().shutdownNow();
+      }
+    });
     watches
         .values()
-        .removeIf(
-            watch ->
-                watch.channel().isShutdown()
-                    && nanos.getAsLong() - watch.sinceNanos() > RETRY_NANOS);
+        .removeIf(watch ->
+            watch.channel().isShutdown() && nanos.getAsLong() - watch.sinceNanos() > RETRY_NANOS);
     wanted.forEach(broker -> watches.computeIfAbsent(broker, this::open));
   }
 
@@ -90,10 +87,8 @@ public final class AccessWatch implements AutoCloseable {
               channel.shutdownNow();
             },
             channel::shutdownNow);
-    Context.ROOT.run(
-        () ->
-            SecurityGrpc.newStub(channel)
-                .watchAccess(WatchAccessRequest.getDefaultInstance(), lists));
+    Context.ROOT.run(() ->
+        SecurityGrpc.newStub(channel).watchAccess(WatchAccessRequest.getDefaultInstance(), lists));
     return new Watch(channel, nanos.getAsLong());
   }
 

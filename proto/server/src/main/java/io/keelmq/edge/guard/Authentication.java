@@ -280,10 +280,9 @@ final class Authentication {
           "this server has not received the users from the first broker group yet: until then it accepts only the first user of users.file");
     }
     return find.apply(name)
-        .orElseThrow(
-            () ->
-                unknown(
-                    "the access key is unknown to this cluster or disabled, or the secret is wrong: check both"));
+        .orElseThrow(() ->
+            unknown(
+                "the access key is unknown to this cluster or disabled, or the secret is wrong: check both"));
   }
 
   /** Logs callers that users.protect=all would reject, for the transition to it. */

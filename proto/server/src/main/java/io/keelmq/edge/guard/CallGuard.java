@@ -241,12 +241,11 @@ public final class CallGuard implements ServerInterceptor {
     if (signed == null || signed.authorization().isEmpty()) {
       return CallSignature.NONE;
     }
-    return CallHeaders.changing(
-        (method, headers) -> {
-          if (!headers.containsKey(CallSignature.AUTHORIZATION)) {
-            headers.put(CallSignature.AUTHORIZATION, signed.authorization());
-            CallHeaders.set(headers, CallSignature.DATE_TIME, signed.dateTime());
-          }
-        });
+    return CallHeaders.changing((method, headers) -> {
+      if (!headers.containsKey(CallSignature.AUTHORIZATION)) {
+        headers.put(CallSignature.AUTHORIZATION, signed.authorization());
+        CallHeaders.set(headers, CallSignature.DATE_TIME, signed.dateTime());
+      }
+    });
   }
 }

@@ -207,10 +207,8 @@ public final class CallQuotas {
 
   private Stream<Meter> receiveMeters() {
     return meters(receivers)
-        .filter(
-            meter ->
-                meter.kind() == QuotaKind.RECEIVE_BYTES
-                    || meter.kind() == QuotaKind.RECEIVE_MESSAGES);
+        .filter(meter ->
+            meter.kind() == QuotaKind.RECEIVE_BYTES || meter.kind() == QuotaKind.RECEIVE_MESSAGES);
   }
 
   private Stream<Meter> meters(List<String> subjects) {

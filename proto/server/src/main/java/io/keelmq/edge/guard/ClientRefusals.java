@@ -59,18 +59,16 @@ public final class ClientRefusals {
   public synchronized List<ClientRefusal> recent() {
     long now = nanos.getAsLong();
     var all = new ArrayList<ClientRefusal>();
-    recent.forEach(
-        (cause, rows) -> {
-          rows.values().removeIf(seen -> isOver(cause, seen, now));
-          rows.forEach(
-              (key, seen) ->
-                  all.add(
-                      key.toBuilder()
-                          .setCount(seen.count())
-                          .setReason(seen.reason())
-                          .setAgeMillis(TimeUnit.NANOSECONDS.toMillis(now - seen.lastNanos()))
-                          .build()));
-        });
+    recent.forEach((cause, rows) -> {
+      rows.values().removeIf(seen -> isOver(cause, seen, now));
+      rows.forEach((key, seen) ->
+          all.add(
+              key.toBuilder()
+                  .setCount(seen.count())
+                  .setReason(seen.reason())
+                  .setAgeMillis(TimeUnit.NANOSECONDS.toMillis(now - seen.lastNanos()))
+                  .build()));
+    });
     return all;
   }
 

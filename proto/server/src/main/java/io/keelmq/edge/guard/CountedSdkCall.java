@@ -80,30 +80,31 @@ final class CountedSdkCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
   }
 
   private void noteSubject(Q request) {
-    if (request instanceof SendMessageRequest send) {
-      topic = send.getMessagesCount() > 0 ? send.getMessages(0).getTopic() : NONE;
-    } else if (request instanceof ReceiveMessageRequest receive) {
-      topic = receive.getMessageQueue().getTopic();
-      group = receive.getGroup();
-    } else if (request instanceof TelemetryCommand command) {
-      group = command.getSettings().getSubscription().getGroup();
-    } else {
-      topic = field(request, "topic", Resource.class).orElse(NONE);
-      group = field(request, "group", Resource.class).orElse(NONE);
+    switch (request) {
+      case SendMessageRequest send ->
+          topic = send.getMessagesCount() > 0 ? send.getMessages(0).getTopic() : NONE;
+      case ReceiveMessageRequest receive -> {
+        topic = receive.getMessageQueue().getTopic();
+        group = receive.getGroup();
+      }
+      case TelemetryCommand command -> group = command.getSettings().getSubscription().getGroup();
+      default -> {
+        topic = field(request, "topic", Resource.class).orElse(NONE);
+        group = field(request, "group", Resource.class).orElse(NONE);
+      }
     }
   }
 
   private void countErrors(Object answer) {
     field(answer, "status", Status.class)
-        .ifPresent(
-            status -> {
-              if (status.getCode() == Code.MULTIPLE_RESULTS) {
-                List<?> entries = field(answer, "entries", List.class).orElse(List.of());
-                entries.forEach(this::countErrors);
-              } else {
-                cause(status.getCode()).ifPresent(cause -> add(cause, status.getMessage()));
-              }
-            });
+        .ifPresent(status -> {
+          if (status.getCode() == Code.MULTIPLE_RESULTS) {
+            List<?> entries = field(answer, "entries", List.class).orElse(List.of());
+            entries.forEach(this::countErrors);
+          } else {
+            cause(status.getCode()).ifPresent(cause -> add(cause, status.getMessage()));
+          }
+        });
   }
 
   private Optional<Cause> cause(Code code) {

@@ -71,17 +71,16 @@ record FrameRefusals(FrameGuard guard, Connection connection, String language, S
       return Optional.of(Cause.NOT_SUPPORTED);
     }
     return byRequest(code)
-        .map(
-            cause -> {
-              if (cause == Cause.SEND_REFUSED && request.isOneway()) {
-                // No client repeats it, so the message is gone whatever the reason was.
-                return cause;
-              }
-              if (answer.is(ResponseCode.NO_TOPIC)) {
-                return Cause.TOPIC_MISSING;
-              }
-              return TEMPORARY.stream().anyMatch(answer::is) ? Cause.NOT_SERVED : cause;
-            });
+        .map(cause -> {
+          if (cause == Cause.SEND_REFUSED && request.isOneway()) {
+            // No client repeats it, so the message is gone whatever the reason was.
+            return cause;
+          }
+          if (answer.is(ResponseCode.NO_TOPIC)) {
+            return Cause.TOPIC_MISSING;
+          }
+          return TEMPORARY.stream().anyMatch(answer::is) ? Cause.NOT_SERVED : cause;
+        });
   }
 
   /** Empty for the requests of tools, which show their errors. */

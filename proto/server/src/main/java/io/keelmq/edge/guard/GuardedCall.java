@@ -137,11 +137,10 @@ final class GuardedCall<Q, R> extends ServerCall.Listener<Q> {
 
   @Override
   public void onHalfClose() {
-    inOrder(
-        () -> {
-          begun = true;
-          context.run(service::onHalfClose);
-        });
+    inOrder(() -> {
+      begun = true;
+      context.run(service::onHalfClose);
+    });
   }
 
   @Override

@@ -186,9 +186,8 @@ final class GuardedRequest {
     try {
       handler
           .handle(request)
-          .whenComplete(
-              (given, failure) ->
-                  end(failure == null ? ifStillAllowed(given, permit, kept) : answerTo(failure)));
+          .whenComplete((given, failure) ->
+              end(failure == null ? ifStillAllowed(given, permit, kept) : answerTo(failure)));
     } catch (RuntimeException e) {
       thrown(e);
     }

@@ -41,14 +41,13 @@ public record ProductionGaps(EdgeSecurity security, InstantSource wall, List<Gap
   public static Optional<String> warning(SecurityOptions options, Map<String, HostPort> ports) {
     var open = new ArrayList<String>();
     new TreeMap<>(ports)
-        .forEach(
-            (setting, address) -> {
-              String lacks = lacks(options, setting);
-              InetAddress host = new InetSocketAddress(address.host(), 0).getAddress();
-              if (!lacks.isEmpty() && (host == null || !host.isLoopbackAddress())) {
-                open.add("%s=%s without %s".formatted(setting, address, lacks));
-              }
-            });
+        .forEach((setting, address) -> {
+          String lacks = lacks(options, setting);
+          InetAddress host = new InetSocketAddress(address.host(), 0).getAddress();
+          if (!lacks.isEmpty() && (host == null || !host.isLoopbackAddress())) {
+            open.add("%s=%s without %s".formatted(setting, address, lacks));
+          }
+        });
     return open.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -112,13 +111,12 @@ public record ProductionGaps(EdgeSecurity security, InstantSource wall, List<Gap
         "add the key that encrypted them to users.key.file");
     Stream.of(options.usersFile(), options.keyFile(), options.tls().key())
         .flatMap(Optional::stream)
-        .forEach(
-            file ->
-                check(
-                    gaps,
-                    isPublic(file),
-                    "has secrets in a file that all accounts can read",
-                    "chmod o-r " + file));
+        .forEach(file ->
+            check(
+                gaps,
+                isPublic(file),
+                "has secrets in a file that all accounts can read",
+                "chmod o-r " + file));
     check(
         gaps,
         options.tls().members() != TlsOptions.Members.REQUIRE,
@@ -137,13 +135,12 @@ public record ProductionGaps(EdgeSecurity security, InstantSource wall, List<Gap
         "set users.file, and users.metrics=login");
     certificates
         .expiry()
-        .ifPresent(
-            time ->
-                check(
-                    gaps,
-                    time.isBefore(wall.instant().plus(RENEW_WITHIN)),
-                    "has a certificate that expires at " + time,
-                    "replace tls.certificate and tls.key"));
+        .ifPresent(time ->
+            check(
+                gaps,
+                time.isBefore(wall.instant().plus(RENEW_WITHIN)),
+                "has a certificate that expires at " + time,
+                "replace tls.certificate and tls.key"));
     check(
         gaps,
         !certificates.failure().isEmpty(),

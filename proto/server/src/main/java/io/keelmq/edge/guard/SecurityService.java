@@ -91,15 +91,13 @@ public final class SecurityService extends SecurityGrpc.SecurityImplBase {
   private <R> void answer(StreamObserver<R> caller, Query<R> query) {
     Observers.calm(caller);
     try {
-      thread.execute(
-          () -> {
-            try {
-              Observers.respond(caller, query.run());
-            } catch (IOException e) {
-              caller.onError(
-                  StatusDetails.toException(Code.INTERNAL, "a file cannot be read: " + e));
-            }
-          });
+      thread.execute(() -> {
+        try {
+          Observers.respond(caller, query.run());
+        } catch (IOException e) {
+          caller.onError(StatusDetails.toException(Code.INTERNAL, "a file cannot be read: " + e));
+        }
+      });
     } catch (RejectedExecutionException e) {
       caller.onError(StatusDetails.tooManyRequests("too many descriptions are queued"));
     }

@@ -69,10 +69,9 @@ public final class Users {
       String value = line.substring(equals + 1);
       String secret = value.strip();
       wrongIn(key, value)
-          .ifPresent(
-              why -> {
-                throw bad(file, number, why);
-              });
+          .ifPresent(why -> {
+            throw bad(file, number, why);
+          });
       if (secrets.put(key, secret.getBytes(StandardCharsets.UTF_8)) != null) {
         throw bad(file, number, "expected each access key once, found " + key + " again");
       }
@@ -118,10 +117,8 @@ public final class Users {
   public Optional<Credentials> ofCluster() {
     return secrets.entrySet().stream()
         .findFirst()
-        .map(
-            user ->
-                new Credentials(
-                    user.getKey(), new String(user.getValue(), StandardCharsets.UTF_8)));
+        .map(user ->
+            new Credentials(user.getKey(), new String(user.getValue(), StandardCharsets.UTF_8)));
   }
 
   Optional<String> secretOf(String accessKey) {

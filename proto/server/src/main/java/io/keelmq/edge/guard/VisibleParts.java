@@ -31,57 +31,58 @@ record VisibleParts(Principal caller) {
   }
 
   private Object filter(Object response) {
-    if (response instanceof Routes all) {
-      return all.toBuilder()
-          .clearGroups()
-          .addAllGroups(all.getGroupsList().stream().map(this::route).toList())
-          .build();
-    } else if (response instanceof ListTopicsResponse all) {
-      return all.toBuilder()
-          .clearTopics()
-          .addAllTopics(only(all.getTopicsList(), each -> topic(each.getTopic())))
-          .build();
-    } else if (response instanceof ListConsumerGroupsResponse all) {
-      return all.toBuilder()
-          .clearConsumerGroups()
-          .addAllConsumerGroups(groups(all.getConsumerGroupsList()))
-          .build();
-    } else if (response instanceof Activity all) {
-      return activity(all);
-    } else if (response instanceof Explanation all) {
-      return all.toBuilder()
-          .clearEvents()
-          .addAllEvents(only(all.getEventsList(), each -> group(each.getConsumerGroup())))
-          .clearStandings()
-          .addAllStandings(only(all.getStandingsList(), each -> group(each.getConsumerGroup())))
-          .build();
-    } else if (response instanceof FindEndedResponse all) {
-      return all.toBuilder()
-          .clearMessages()
-          .addAllMessages(
-              only(all.getMessagesList(), each -> caller.may(Need.pending(each.getTopic()))))
-          .build();
-    } else if (response instanceof TopicLoss all) {
-      TopicLoss.Builder own = all.toBuilder();
-      all.getUnconsumedMap().keySet().stream()
-          .filter(name -> !group(name))
-          .forEach(own::removeUnconsumed);
-      return own.build();
-    } else if (response instanceof ListSubscriptionResponse all) {
-      return all.toBuilder()
-          .clearSubscriptionInfo()
-          .addAllSubscriptionInfo(only(all.getSubscriptionInfoList(), this::subscription))
-          .build();
-    } else if (response instanceof DescribeSubscriptionResponse all) {
-      return all.toBuilder()
-          .clearClientSubscriptionInfo()
-          .addAllClientSubscriptionInfo(
-              only(
-                  all.getClientSubscriptionInfoList(),
-                  each -> subscription(each.getSubscriptionInfo())))
-          .build();
-    }
-    return response;
+    return switch (response) {
+      case Routes all ->
+          all.toBuilder()
+              .clearGroups()
+              .addAllGroups(all.getGroupsList().stream().map(this::route).toList())
+              .build();
+      case ListTopicsResponse all ->
+          all.toBuilder()
+              .clearTopics()
+              .addAllTopics(only(all.getTopicsList(), each -> topic(each.getTopic())))
+              .build();
+      case ListConsumerGroupsResponse all ->
+          all.toBuilder()
+              .clearConsumerGroups()
+              .addAllConsumerGroups(groups(all.getConsumerGroupsList()))
+              .build();
+      case Activity all -> activity(all);
+      case Explanation all ->
+          all.toBuilder()
+              .clearEvents()
+              .addAllEvents(only(all.getEventsList(), each -> group(each.getConsumerGroup())))
+              .clearStandings()
+              .addAllStandings(only(all.getStandingsList(), each -> group(each.getConsumerGroup())))
+              .build();
+      case FindEndedResponse all ->
+          all.toBuilder()
+              .clearMessages()
+              .addAllMessages(
+                  only(all.getMessagesList(), each -> caller.may(Need.pending(each.getTopic()))))
+              .build();
+      case TopicLoss all -> {
+        TopicLoss.Builder own = all.toBuilder();
+        all.getUnconsumedMap().keySet().stream()
+            .filter(name -> !group(name))
+            .forEach(own::removeUnconsumed);
+        yield own.build();
+      }
+      case ListSubscriptionResponse all ->
+          all.toBuilder()
+              .clearSubscriptionInfo()
+              .addAllSubscriptionInfo(only(all.getSubscriptionInfoList(), this::subscription))
+              .build();
+      case DescribeSubscriptionResponse all ->
+          all.toBuilder()
+              .clearClientSubscriptionInfo()
+              .addAllClientSubscriptionInfo(
+                  only(
+                      all.getClientSubscriptionInfoList(),
+                      each -> subscription(each.getSubscriptionInfo())))
+              .build();
+      default -> response;
+    };
   }
 
   private BrokerGroupRoute route(BrokerGroupRoute all) {

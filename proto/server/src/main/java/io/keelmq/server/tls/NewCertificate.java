@@ -120,11 +120,10 @@ public final class NewCertificate {
   private static byte[] alternativeNames(List<String> hosts, Stream<byte[]> more) {
     Stream<byte[]> names =
         hosts.stream()
-            .map(
-                host ->
-                    InetAddresses.isInetAddress(host)
-                        ? Der.implicit(IP_ADDRESS, InetAddresses.forString(host).getAddress())
-                        : Der.implicit(DNS_NAME, ascii(host)));
+            .map(host ->
+                InetAddresses.isInetAddress(host)
+                    ? Der.implicit(IP_ADDRESS, InetAddresses.forString(host).getAddress())
+                    : Der.implicit(DNS_NAME, ascii(host)));
     return Der.sequence(
         ALTERNATIVE_NAMES,
         Der.octets(Der.sequence(Stream.concat(names, more).toArray(byte[][]::new))));

@@ -98,10 +98,8 @@ class BodiesTest {
           Class<?> stubs = Class.forName(javaPackage.group(1) + "." + service.group(1) + "Grpc");
           ((ServiceDescriptor) stubs.getMethod("getServiceDescriptor").invoke(null))
               .getMethods()
-              .forEach(
-                  each ->
-                      METHODS.put(
-                          each.getFullMethodName(), (MethodDescriptor<Message, Message>) each));
+              .forEach(each ->
+                  METHODS.put(each.getFullMethodName(), (MethodDescriptor<Message, Message>) each));
         }
       }
     }
@@ -170,15 +168,13 @@ class BodiesTest {
   @Test
   void everyMethodThatCanReturnBytesToANormalUserIsTested() {
     var withBytes = new TreeSet<String>();
-    METHODS.forEach(
-        (name, method) -> {
-          if (AccessRules.of(name).callers().compareTo(AccessRules.Callers.USERS) <= 0
-              && hasBytes(
-                  prototype(method.getResponseMarshaller()).getDescriptorForType(),
-                  new HashSet<>())) {
-            withBytes.add(name);
-          }
-        });
+    METHODS.forEach((name, method) -> {
+      if (AccessRules.of(name).callers().compareTo(AccessRules.Callers.USERS) <= 0
+          && hasBytes(
+              prototype(method.getResponseMarshaller()).getDescriptorForType(), new HashSet<>())) {
+        withBytes.add(name);
+      }
+    });
 
     assertEquals(
         new TreeSet<>(ways().map(Way::method).toList()),
@@ -493,11 +489,10 @@ class BodiesTest {
   private static boolean hasBytes(Descriptor type, Set<Descriptor> seen) {
     return seen.add(type)
         && type.getFields().stream()
-            .anyMatch(
-                field ->
-                    field.getType() == FieldDescriptor.Type.BYTES
-                        || (field.getType() == FieldDescriptor.Type.MESSAGE
-                            && hasBytes(field.getMessageType(), seen)));
+            .anyMatch(field ->
+                field.getType() == FieldDescriptor.Type.BYTES
+                    || (field.getType() == FieldDescriptor.Type.MESSAGE
+                        && hasBytes(field.getMessageType(), seen)));
   }
 
   /** The status of the call, then all responses as text. */

@@ -39,7 +39,7 @@ class ClientRefusalsTest {
     List<ClientRefusal> recent = refusals.recent();
     assertEquals(ClientRefusals.MAX_OF_A_CAUSE + 1, recent.size());
     assertEquals(ClientRefusals.MAX_TEXT_CHARS, recent.get(0).getTopic().length());
-    assertEquals("orders", recent.get(recent.size() - 1).getTopic());
+    assertEquals("orders", recent.getLast().getTopic());
     assertTrue(
         metrics.text().contains("keelmq_client_refusals_total{cause=\"TOPIC_MISSING\"} 1000.0"));
   }
@@ -80,15 +80,14 @@ class ClientRefusalsTest {
     assertEquals(
         List.of("COMMIT_IGNORED orders/billing c1 1", "NOT_SUPPORTED / c1 1"),
         security.refusals().recent().stream()
-            .map(
-                its ->
-                    "%s %s/%s %s %d"
-                        .formatted(
-                            its.getCause(),
-                            its.getTopic(),
-                            its.getConsumerGroup(),
-                            its.getClientId(),
-                            its.getCount()))
+            .map(its ->
+                "%s %s/%s %s %d"
+                    .formatted(
+                        its.getCause(),
+                        its.getTopic(),
+                        its.getConsumerGroup(),
+                        its.getClientId(),
+                        its.getCount()))
             .toList());
   }
 

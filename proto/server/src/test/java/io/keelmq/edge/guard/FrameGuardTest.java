@@ -531,11 +531,10 @@ class FrameGuardTest {
         Files.readString(folder.resolve("audit"))
             .lines()
             .map(line -> RemotingJson.parse(ByteString.copyFromUtf8(line)))
-            .map(
-                line ->
-                    Stream.of("event", "user", "call", "result", "request")
-                        .map(name -> line.findText(name).orElse("-"))
-                        .collect(Collectors.joining(" ")))
+            .map(line ->
+                Stream.of("event", "user", "call", "result", "request")
+                    .map(name -> line.findText(name).orElse("-"))
+                    .collect(Collectors.joining(" ")))
             .toList());
   }
 
@@ -807,11 +806,9 @@ class FrameGuardTest {
 
   private List<String> refusals() {
     return security.refusals().recent().stream()
-        .map(
-            its ->
-                "%s %s/%s %d"
-                    .formatted(
-                        its.getCause(), its.getTopic(), its.getConsumerGroup(), its.getCount()))
+        .map(its ->
+            "%s %s/%s %d"
+                .formatted(its.getCause(), its.getTopic(), its.getConsumerGroup(), its.getCount()))
         .toList();
   }
 
@@ -822,7 +819,7 @@ class FrameGuardTest {
       assertRefused(reason, answer);
     }
     List<ClientRefusal> counted = security.refusals().recent();
-    assertTrue(counted.get(counted.size() - 1).getReason().contains(reason), counted::toString);
+    assertTrue(counted.getLast().getReason().contains(reason), counted::toString);
   }
 
   private static Frame oneway(int code, Map<String, String> fields) {

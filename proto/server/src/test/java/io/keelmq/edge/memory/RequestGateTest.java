@@ -164,12 +164,10 @@ class RequestGateTest {
                 ServerServiceDefinition.builder("test.Gate")
                     .addMethod(
                         HOLD,
-                        ServerCalls.asyncUnaryCall(
-                            (request, caller) -> {
-                              ((ServerCallStreamObserver<byte[]>) caller)
-                                  .setOnCancelHandler(() -> {});
-                              held.add(caller);
-                            }))
+                        ServerCalls.asyncUnaryCall((request, caller) -> {
+                          ((ServerCallStreamObserver<byte[]>) caller).setOnCancelHandler(() -> {});
+                          held.add(caller);
+                        }))
                     .addMethod(ECHO, ServerCalls.asyncBidiStreamingCall(RequestGateTest::echo))
                     .build())
             .build()
@@ -495,15 +493,14 @@ class RequestGateTest {
 
           @Override
           public void beforeStart(ClientCallStreamObserver<byte[]> requests) {
-            requests.setOnReadyHandler(
-                () -> {
-                  while (requests.isReady() && sentCount < sent.size()) {
-                    requests.onNext(sent.get(sentCount++));
-                    if (sentCount == sent.size()) {
-                      requests.onCompleted();
-                    }
-                  }
-                });
+            requests.setOnReadyHandler(() -> {
+              while (requests.isReady() && sentCount < sent.size()) {
+                requests.onNext(sent.get(sentCount++));
+                if (sentCount == sent.size()) {
+                  requests.onCompleted();
+                }
+              }
+            });
           }
 
           @Override

@@ -393,13 +393,12 @@ class RemotingPortTest {
     gate.acquire(MEMORY_BYTES);
     int free = FrameReader.FREE_BYTES / 2_048;
 
-    floods.forEach(
-        (client, connection) -> {
-          for (int i = 0; i < free + 1; i++) {
-            client.send(HOLD, Map.of(), new byte[2_019]);
-          }
-          Progress.untilTrue(() -> isPaused(connection), this::describe);
-        });
+    floods.forEach((client, connection) -> {
+      for (int i = 0; i < free + 1; i++) {
+        client.send(HOLD, Map.of(), new byte[2_019]);
+      }
+      Progress.untilTrue(() -> isPaused(connection), this::describe);
+    });
 
     // The first flood has used up the part for busy connections.
     assertEquals(free + floods.size() - 1, held.size());
@@ -431,11 +430,10 @@ class RemotingPortTest {
     gate.acquire(MEMORY_BYTES);
     var numbers = new LinkedHashMap<RemotingTestClient, Integer>();
 
-    clients.forEach(
-        (client, connection) -> {
-          numbers.put(client, client.send(ECHO, Map.of(), body));
-          Progress.untilTrue(() -> isPaused(connection), this::describe);
-        });
+    clients.forEach((client, connection) -> {
+      numbers.put(client, client.send(ECHO, Map.of(), body));
+      Progress.untilTrue(() -> isPaused(connection), this::describe);
+    });
 
     assertFalse(port.allowsReadAhead());
     assertFalse(port.keepsTooMuch());

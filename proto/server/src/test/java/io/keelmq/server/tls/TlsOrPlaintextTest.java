@@ -114,7 +114,7 @@ class TlsOrPlaintextTest {
         awaitClosed(socket);
       }
     }
-    servesPlaintext();
+    assertServes(NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext());
   }
 
   @Test

@@ -56,10 +56,9 @@ final class Arrivals {
             readers)
         // The replica may have left this broker.
         .exceptionally(failure -> Optional.empty())
-        .thenCompose(
-            here ->
-                here.map(CompletableFuture::completedFuture)
-                    .orElseGet(() -> fromLeader(home, at, queue, dueNanos)))
+        .thenCompose(here ->
+            here.map(CompletableFuture::completedFuture)
+                .orElseGet(() -> fromLeader(home, at, queue, dueNanos)))
         .whenCompleteAsync((position, failure) -> turns.release(), readers);
   }
 

@@ -43,20 +43,19 @@ record Assignments(QueueLookup queues, ClientDirectory members, ConsumeModes mod
     }
     return known
         .thenCompose(exists -> mode(request, group, topic))
-        .thenCompose(
-            pops -> {
-              if (pops.isEmpty()) {
-                return CompletableFuture.completedFuture(UNDECIDED);
-              }
-              if (pops.get()) {
-                // Retries come with the pops of their own topics.
-                List<Integer> all = QueueLookup.isRetries(topic) ? List.of() : List.of(ALL_QUEUES);
-                return CompletableFuture.completedFuture(answer(clientTopic, "POP", all));
-              }
-              return subscribers(group, topic)
-                  .thenApply(all -> share(queues.readable(topic), all, clientId))
-                  .thenApply(share -> answer(clientTopic, "PULL", share));
-            });
+        .thenCompose(pops -> {
+          if (pops.isEmpty()) {
+            return CompletableFuture.completedFuture(UNDECIDED);
+          }
+          if (pops.get()) {
+            // Retries come with the pops of their own topics.
+            List<Integer> all = QueueLookup.isRetries(topic) ? List.of() : List.of(ALL_QUEUES);
+            return CompletableFuture.completedFuture(answer(clientTopic, "POP", all));
+          }
+          return subscribers(group, topic)
+              .thenApply(all -> share(queues.readable(topic), all, clientId))
+              .thenApply(share -> answer(clientTopic, "PULL", share));
+        });
   }
 
   /** Whether the group pops; empty if that cannot be found out now. */
@@ -64,24 +63,22 @@ record Assignments(QueueLookup queues, ClientDirectory members, ConsumeModes mod
     return modes
         .pops(group)
         .thenApply(Optional::of)
-        .exceptionally(
-            failure -> {
-              request
-                  .permit()
-                  .ignored(Cause.NOT_SERVED, topic, group, RemotingErrors.of(failure).getMessage());
-              return Optional.empty();
-            });
+        .exceptionally(failure -> {
+          request
+              .permit()
+              .ignored(Cause.NOT_SERVED, topic, group, RemotingErrors.of(failure).getMessage());
+          return Optional.empty();
+        });
   }
 
   private CompletableFuture<List<String>> subscribers(String group, String topic) {
     return members
         .consumers(group)
-        .thenApply(
-            all ->
-                all.stream()
-                    .filter(member -> member.subscriptions().containsKey(topic))
-                    .map(member -> member.client().id())
-                    .toList());
+        .thenApply(all ->
+            all.stream()
+                .filter(member -> member.subscriptions().containsKey(topic))
+                .map(member -> member.client().id())
+                .toList());
   }
 
   /** The clients' default strategy: consecutive queues, and one more for the first clients. */

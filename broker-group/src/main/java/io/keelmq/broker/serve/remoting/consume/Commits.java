@@ -136,24 +136,23 @@ final class Commits {
   }
 
   private void attempt(Part part, Batch batch, int number) {
-    var unused =
+    var _ =
         store
             .commit(part.group(), part.topic(), List.copyOf(batch.byQueue.values()))
-            .whenComplete(
-                (stored, failure) -> {
-                  if (failure != null && number < MAX_ATTEMPTS && Failures.mayPass(failure)) {
-                    attempt(part, batch, number + 1);
-                    return;
-                  }
-                  synchronized (this) {
-                    running.remove(part);
-                  }
-                  if (failure == null) {
-                    batch.stored.complete(null);
-                  } else {
-                    batch.stored.completeExceptionally(failure);
-                  }
-                  startNext(part);
-                });
+            .whenComplete((stored, failure) -> {
+              if (failure != null && number < MAX_ATTEMPTS && Failures.mayPass(failure)) {
+                attempt(part, batch, number + 1);
+                return;
+              }
+              synchronized (this) {
+                running.remove(part);
+              }
+              if (failure == null) {
+                batch.stored.complete(null);
+              } else {
+                batch.stored.completeExceptionally(failure);
+              }
+              startNext(part);
+            });
   }
 }

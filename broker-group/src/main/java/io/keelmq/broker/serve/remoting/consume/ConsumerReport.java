@@ -114,11 +114,10 @@ record ConsumerReport(Kind kind, long startMillis, BitSet stored, BitSet missing
       Function<RemotingJson, T> read) {
     return pull.connection()
         .call(code, fields, ByteString.EMPTY, timeout)
-        .thenApply(
-            answer ->
-                Optional.of(answer)
-                    .filter(it -> it.is(ResponseCode.SUCCESS))
-                    .map(it -> read.apply(RemotingJson.parse(it.body()))))
+        .thenApply(answer ->
+            Optional.of(answer)
+                .filter(it -> it.is(ResponseCode.SUCCESS))
+                .map(it -> read.apply(RemotingJson.parse(it.body()))))
         .exceptionally(failure -> Optional.empty());
   }
 }

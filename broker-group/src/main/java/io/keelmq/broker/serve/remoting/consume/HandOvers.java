@@ -123,9 +123,8 @@ final class HandOvers {
     }
     return members
         .cohorts(read.at.group())
-        .thenCompose(
-            cohorts ->
-                read.currentFilters(cohorts).thenCompose(current -> read.judge(cohorts, current)));
+        .thenCompose(cohorts ->
+            read.currentFilters(cohorts).thenCompose(current -> read.judge(cohorts, current)));
   }
 
   /** One read of a pull. Immutable. */
@@ -177,11 +176,10 @@ final class HandOvers {
       }
       // A filter beyond the limit stops only its own members.
       return storeFilters(target.home().group(), at.group(), at.topic(), cohorts)
-          .exceptionallyCompose(
-              failure ->
-                  filter.filter(comparedWith::contains).isPresent()
-                      ? completedFuture(comparedWith)
-                      : CompletableFuture.failedFuture(failure));
+          .exceptionallyCompose(failure ->
+              filter.filter(comparedWith::contains).isPresent()
+                  ? completedFuture(comparedWith)
+                  : CompletableFuture.failedFuture(failure));
     }
 
     CompletableFuture<Verdict> judge(Cohorts cohorts, List<FilterText> current) {
@@ -220,10 +218,8 @@ final class HandOvers {
         return false;
       }
       return member
-          .map(
-              its ->
-                  !isFilterOf(its)
-                      || its.subscriptions().get(at.topic()).version() < puller.version())
+          .map(its ->
+              !isFilterOf(its) || its.subscriptions().get(at.topic()).version() < puller.version())
           .orElseGet(
               () -> !cohorts.announced(at.topic(), puller.version()).equals(List.of(Filters.ALL)));
     }
@@ -232,12 +228,11 @@ final class HandOvers {
     private boolean ownsQueue(Cohorts cohorts) {
       return cohorts
           .owner(at.topic(), at.queue())
-          .map(
-              owner ->
-                  member
-                      .flatMap(its -> cohorts.of(its.client().id()))
-                      .map(owner::equals)
-                      .orElse(filter.equals(Optional.of(owner.filters().get(at.topic())))))
+          .map(owner ->
+              member
+                  .flatMap(its -> cohorts.of(its.client().id()))
+                  .map(owner::equals)
+                  .orElse(filter.equals(Optional.of(owner.filters().get(at.topic())))))
           .orElse(true);
     }
   }

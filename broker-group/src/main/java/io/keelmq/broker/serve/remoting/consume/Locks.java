@@ -83,24 +83,23 @@ record Locks(
                         asked.queues().values().stream().flatMap(List::stream).toList())
                     : take(sessions, asked),
             connection.loop())
-        .handle(
-            (locked, failure) -> {
-              boolean isLate = !clientWaits.cancel(false);
-              if (failure == null) {
-                if (isLate && !locked.isEmpty()) {
-                  // The client has given up, and would ask again only after 20 s.
-                  members.rebalance(asked.group());
-                }
-                return Answer.OK.withBody(new RemotingJson().put("lockOKMQSet", locked).bytes());
-              }
-              if (Failures.mayPass(failure)) {
+        .handle((locked, failure) -> {
+          boolean isLate = !clientWaits.cancel(false);
+          if (failure == null) {
+            if (isLate && !locked.isEmpty()) {
+              // The client has given up, and would ask again only after 20 s.
+              members.rebalance(asked.group());
+            }
+            return Answer.OK.withBody(new RemotingJson().put("lockOKMQSet", locked).bytes());
+          }
+          if (Failures.mayPass(failure)) {
 
-                return request.unanswered(RemotingErrors.of(failure));
-              }
-              return Failures.isConflict(failure)
-                  ? Failures.conflict(asked.group()).answer()
-                  : RemotingErrors.of(failure).answer();
-            });
+            return request.unanswered(RemotingErrors.of(failure));
+          }
+          return Failures.isConflict(failure)
+              ? Failures.conflict(asked.group()).answer()
+              : RemotingErrors.of(failure).answer();
+        });
   }
 
   CompletionStage<Answer> unlock(Request request) {
@@ -108,9 +107,8 @@ record Locks(
     Sessions sessions = Sessions.of(request.connection());
     return CompletableFuture.allOf(
             asked.queues().keySet().stream()
-                .map(
-                    topic ->
-                        free(sessions, asked.group(), topic, asked.owner(), asked.numbers(topic)))
+                .map(topic ->
+                    free(sessions, asked.group(), topic, asked.owner(), asked.numbers(topic)))
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(freed -> Answer.OK);
   }
@@ -120,17 +118,15 @@ record Locks(
     Sessions sessions = Sessions.of(connection);
     var locked = new HashMap<Map.Entry<String, LockOwner>, List<Integer>>();
     for (QueueSession session : sessions.ofGroup(group)) {
-      var unused = offsets.flush(session);
-      session.lockOwner.ifPresent(
-          owner ->
-              locked
-                  .computeIfAbsent(Map.entry(session.at.topic(), owner), first -> new ArrayList<>())
-                  .add(session.at.queue()));
+      var _ = offsets.flush(session);
+      session.lockOwner.ifPresent(owner ->
+          locked
+              .computeIfAbsent(Map.entry(session.at.topic(), owner), first -> new ArrayList<>())
+              .add(session.at.queue()));
     }
-    locked.forEach(
-        (by, queues) -> {
-          var unused = free(sessions, group, by.getKey(), by.getValue(), queues);
-        });
+    locked.forEach((by, queues) -> {
+      var _ = free(sessions, group, by.getKey(), by.getValue(), queues);
+    });
   }
 
   /** Behind a load balancer, each connection of a client can come from another address. */
@@ -148,38 +144,33 @@ record Locks(
     // Clients of 4.x send no heartbeat when they connect again.
     return members
         .consumers(asked.group())
-        .handle(
-            (all, failure) ->
-                failure == null
-                    && all.stream()
-                        .anyMatch(
-                            it ->
-                                it.broadcast()
-                                    && it.client().id().equals(asked.owner().clientId())));
+        .handle((all, failure) ->
+            failure == null
+                && all.stream()
+                    .anyMatch(
+                        it -> it.broadcast() && it.client().id().equals(asked.owner().clientId())));
   }
 
   private CompletableFuture<List<MessageQueue>> take(Sessions sessions, Asked asked) {
     var parts = new ArrayList<CompletableFuture<List<MessageQueue>>>();
     asked
         .queues()
-        .forEach(
-            (topic, queues) -> {
-              List<Integer> numbers = asked.numbers(topic);
-              for (int queue : numbers) {
-                sessions.at(new ConsumedQueue(asked.group(), topic, queue)).lockOwner =
-                    Optional.of(asked.owner());
-              }
-              Map<Integer, Integer> locked = lockedQueues(topic, numbers);
-              parts.add(
-                  calls
-                      .lock(asked.group(), topic, asked.owner(), locked.values())
-                      .exceptionallyCompose(Locks::noneOfDeletedTopic)
-                      .thenApply(
-                          owned ->
-                              queues.stream()
-                                  .filter(it -> owned.contains(locked.get(it.queueId())))
-                                  .toList()));
-            });
+        .forEach((topic, queues) -> {
+          List<Integer> numbers = asked.numbers(topic);
+          for (int queue : numbers) {
+            sessions.at(new ConsumedQueue(asked.group(), topic, queue)).lockOwner =
+                Optional.of(asked.owner());
+          }
+          Map<Integer, Integer> locked = lockedQueues(topic, numbers);
+          parts.add(
+              calls
+                  .lock(asked.group(), topic, asked.owner(), locked.values())
+                  .exceptionallyCompose(Locks::noneOfDeletedTopic)
+                  .thenApply(owned ->
+                      queues.stream()
+                          .filter(it -> owned.contains(locked.get(it.queueId())))
+                          .toList()));
+        });
     return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new))
         .handle((all, failure) -> granted(parts));
   }

@@ -204,11 +204,10 @@ final class Offsets {
       throw Failures.conflict(session.at.group());
     }
     return store(connection, session, offset)
-        .thenApply(
-            stored -> {
-              checkStored(request, session, offset);
-              return Answer.OK;
-            });
+        .thenApply(stored -> {
+          checkStored(request, session, offset);
+          return Answer.OK;
+        });
   }
 
   /**
@@ -408,7 +407,7 @@ final class Offsets {
       }
       return;
     }
-    var unused =
+    var _ =
         commits
             .add(part.get(), commit.get(), delayMillis)
             .exceptionallyAsync(
@@ -462,14 +461,13 @@ final class Offsets {
     calls
         .brokerGroupOf(at.topic(), last.queue())
         .flatMap(context.groups()::context)
-        .ifPresent(
-            home -> {
-              var unused =
-                  progress(home, at, last, offset)
-                      .thenAcceptAsync(
-                          found -> reportSkip(request, session, last, offset, found),
-                          request.connection().loop());
-            });
+        .ifPresent(home -> {
+          var _ =
+              progress(home, at, last, offset)
+                  .thenAcceptAsync(
+                      found -> reportSkip(request, session, last, offset, found),
+                      request.connection().loop());
+        });
   }
 
   /** The leader confirms an end that is below the offset. */

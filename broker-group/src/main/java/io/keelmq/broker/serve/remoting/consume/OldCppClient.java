@@ -62,11 +62,10 @@ final class OldCppClient implements ClientKind {
     }
     // The client can still take its commit from an answer that it has stopped waiting for.
     // Such an answer gets a shift of its own, so that this commit counts in no run.
-    return served.thenApply(
-        answer ->
-            ordinal == queue.requests
-                ? inRun(call.session(), queue, answer)
-                : AnswerRun.shifted(answer, pulls.offsets().newShift()));
+    return served.thenApply(answer ->
+        ordinal == queue.requests
+            ? inRun(call.session(), queue, answer)
+            : AnswerRun.shifted(answer, pulls.offsets().newShift()));
   }
 
   @Override
@@ -92,11 +91,10 @@ final class OldCppClient implements ClientKind {
     }
     OptionalLong proven =
         queue(session).run.map(run -> run.commit(commit)).orElse(OptionalLong.empty());
-    return proven.orElseThrow(
-        () ->
-            new RemotingException(
-                ResponseCode.NOT_AVAILABLE,
-                "this C++ client has reconnected, and goes on at its group's offset"));
+    return proven.orElseThrow(() ->
+        new RemotingException(
+            ResponseCode.NOT_AVAILABLE,
+            "this C++ client has reconnected, and goes on at its group's offset"));
   }
 
   private Queue queue(QueueSession session) {

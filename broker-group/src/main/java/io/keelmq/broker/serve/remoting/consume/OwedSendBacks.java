@@ -99,14 +99,13 @@ final class OwedSendBacks implements Commits.Store {
                 .toArray(CompletableFuture<?>[]::new))
         // The debts show which of the repeats have failed.
         .exceptionally(failure -> null)
-        .thenCompose(
-            repeated ->
-                store.commit(
-                    group,
-                    topic,
-                    commits.stream()
-                        .filter(commit -> !passesDebt(keys.apply(commit), commit))
-                        .toList()));
+        .thenCompose(repeated ->
+            store.commit(
+                group,
+                topic,
+                commits.stream()
+                    .filter(commit -> !passesDebt(keys.apply(commit), commit))
+                    .toList()));
   }
 
   synchronized boolean hasAny(String group, String topic, int queue) {
@@ -138,11 +137,10 @@ final class OwedSendBacks implements Commits.Store {
   private CompletableFuture<Boolean> pay(Key key, long offset, Attempt attempt) {
     return attempt
         .store(key.start().at(offset))
-        .thenApply(
-            isStored -> {
-              paid(key, offset);
-              return isStored;
-            });
+        .thenApply(isStored -> {
+          paid(key, offset);
+          return isStored;
+        });
   }
 
   private synchronized void paid(Key key, long offset) {

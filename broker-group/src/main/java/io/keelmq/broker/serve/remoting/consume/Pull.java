@@ -224,7 +224,7 @@ final class Pull {
       return;
     }
     ReadPermits permits = queues.permitsOf(home());
-    var unused =
+    var _ =
         permits
             .take()
             .thenComposeAsync(taken -> readWithPermit(), loop)
@@ -589,7 +589,7 @@ final class Pull {
   }
 
   private void after(long millis, Runnable next) {
-    var unused = alarms.set(millis, 0, () -> step(Runnable::run, next, null));
+    var _ = alarms.set(millis, 0, () -> step(Runnable::run, next, null));
   }
 
   /** Continues with the result of a future: at once if it has one. */
@@ -597,7 +597,7 @@ final class Pull {
     if (future.isDone() && !future.isCompletedExceptionally()) {
       step(next, future.join(), null);
     } else {
-      var unused = future.whenCompleteAsync((value, failure) -> step(next, value, failure), loop);
+      var _ = future.whenCompleteAsync((value, failure) -> step(next, value, failure), loop);
     }
   }
 

@@ -92,7 +92,7 @@ record Pulls(
     CompletableFuture<Answer> answerAfter(long millis, Answer answer) {
       var later = new CompletableFuture<Answer>();
       ScheduledExecutorService loop = request.connection().loop();
-      var unused = loop.schedule(() -> later.complete(answer), millis, TimeUnit.MILLISECONDS);
+      var _ = loop.schedule(() -> later.complete(answer), millis, TimeUnit.MILLISECONDS);
       return later;
     }
   }
@@ -224,12 +224,10 @@ record Pulls(
     }
     return members
         .filter(request.connection(), at.group(), at.topic(), kind, call.filterVersion())
-        .thenApply(
-            known ->
-                known.orElseThrow(
-                    () ->
-                        new RemotingException(
-                            ResponseCode.NO_SUBSCRIPTION,
-                            "the consumer's SQL92 filter arrives with its next heartbeat")));
+        .thenApply(known ->
+            known.orElseThrow(() ->
+                new RemotingException(
+                    ResponseCode.NO_SUBSCRIPTION,
+                    "the consumer's SQL92 filter arrives with its next heartbeat")));
   }
 }

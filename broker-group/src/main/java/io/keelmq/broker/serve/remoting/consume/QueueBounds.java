@@ -54,13 +54,12 @@ record QueueBounds(QueueLookup queues, InstantSource wall) {
     var request = LocateRequest.newBuilder().setTopic(topic).setTimeMillis(millis).build();
     return queues
         .known(topic)
-        .thenCompose(
-            known ->
-                ChainBounds.locateByClock(
-                    queues.chain(topic, at.queue()),
-                    request,
-                    queue -> queues.homeOf(topic, queue),
-                    wall))
+        .thenCompose(known ->
+            ChainBounds.locateByClock(
+                queues.chain(topic, at.queue()),
+                request,
+                queue -> queues.homeOf(topic, queue),
+                wall))
         .thenApply(LocateResponse::getOffsetAtTime);
   }
 
@@ -92,9 +91,8 @@ record QueueBounds(QueueLookup queues, InstantSource wall) {
     LocateRequest whole = locate.setTopic(topic).build();
     return queues
         .known(topic)
-        .thenCompose(
-            known ->
-                ChainBounds.locate(
-                    queues.chain(topic, id), whole, queue -> queues.homeOf(topic, queue)));
+        .thenCompose(known ->
+            ChainBounds.locate(
+                queues.chain(topic, id), whole, queue -> queues.homeOf(topic, queue)));
   }
 }

@@ -58,7 +58,8 @@ final class QueueLookup {
 
   private final Map<String, ReadPermits> permits = new ConcurrentHashMap<>();
 
-  /** The waits for a change of a layout. */
+  /** The waits for a change of a layout. Each future is equal only to itself. */
+  @SuppressWarnings("UndefinedEquals")
   private final Set<CompletableFuture<Void>> layoutWaits =
       Collections.synchronizedSet(new LinkedHashSet<>());
 
@@ -143,9 +144,8 @@ final class QueueLookup {
    */
   List<QueueChain.Link> stored(String topic, QueueChain chain) {
     return chain.links().stream()
-        .filter(
-            link ->
-                link.start() < link.end() && calls.brokerGroupOf(topic, link.queue()).isPresent())
+        .filter(link ->
+            link.start() < link.end() && calls.brokerGroupOf(topic, link.queue()).isPresent())
         .toList();
   }
 
@@ -192,17 +192,16 @@ final class QueueLookup {
               Code.QUEUE_NOT_FOUND, "topic %s has no queue %d".formatted(at.topic(), at.queue())));
     }
     // Fails for a queue that does not exist.
-    var unused = homeOf(at.topic(), chain.last().queue());
+    var _ = homeOf(at.topic(), chain.last().queue());
     for (QueueChain.Link link : stored(at.topic(), chain)) {
       asked.put(link.queue(), read.apply(link.queue()));
     }
     return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            all -> {
-              var found = new TreeMap<Integer, GetPositionResponse>();
-              asked.forEach((queue, answer) -> found.put(queue, answer.join()));
-              return new ChainPosition(chain, found);
-            });
+        .thenApply(all -> {
+          var found = new TreeMap<Integer, GetPositionResponse>();
+          asked.forEach((queue, answer) -> found.put(queue, answer.join()));
+          return new ChainPosition(chain, found);
+        });
   }
 
   /** Whether a client is known to have read another topic of this name. */
@@ -282,7 +281,7 @@ final class QueueLookup {
   void awaitLayout(BooleanSupplier hasChanged, CompletableFuture<Void> changed) {
     endAtStop(changed);
     layoutWaits.add(changed);
-    var unused = changed.thenRun(() -> layoutWaits.remove(changed));
+    var _ = changed.thenRun(() -> layoutWaits.remove(changed));
     if (hasChanged.getAsBoolean()) {
       changed.complete(null);
     }
@@ -291,7 +290,7 @@ final class QueueLookup {
   @SuppressWarnings("CollectionUndefinedEquality") // A future equals only itself.
   private void endAtStop(CompletableFuture<Void> changed) {
     open.add(changed);
-    var unused = changed.thenRun(() -> open.remove(changed));
+    var _ = changed.thenRun(() -> open.remove(changed));
     if (stopped) {
       changed.complete(null);
     }

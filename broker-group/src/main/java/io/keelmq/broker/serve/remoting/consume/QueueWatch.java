@@ -126,7 +126,7 @@ final class QueueWatch {
     }
     topicId = found.getTopicId();
     changed = new CompletableFuture<>();
-    var unused = changed.thenRunAsync(this::wake, loop);
+    var _ = changed.thenRunAsync(this::wake, loop);
     queues.await(
         target.home(),
         AwaitChangeRequest.newBuilder()

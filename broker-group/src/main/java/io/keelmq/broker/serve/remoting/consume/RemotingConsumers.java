@@ -65,11 +65,10 @@ public final class RemotingConsumers implements Function<GrpcServers.Shared, Grp
     context.options().stableAddress().ifPresent(context.port().hostNames()::keep);
     context.options().outerAddress().ifPresent(context.port().hostNames()::keep);
     context.routes().onChange(queues::layoutsChanged);
-    members.onUnregister(
-        (connection, group, member) -> {
-          locks.left(connection, group);
-          broadcasts(connection).left(group);
-        });
+    members.onUnregister((connection, group, member) -> {
+      locks.left(connection, group);
+      broadcasts(connection).left(group);
+    });
   }
 
   public void addTo(Handlers handlers) {

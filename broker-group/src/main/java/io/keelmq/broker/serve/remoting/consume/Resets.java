@@ -59,7 +59,7 @@ record Resets(RemotingContext context, QueueLookup queues, ClientDirectory membe
     var topic = new ConsumedQueue(at.group(), at.topic(), 0);
     if (isPush(connection, at) && sessions.resets.add(topic)) {
       Runnable gather = () -> gather(connection, scope, topic);
-      var unused = connection.loop().schedule(gather, GATHER_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = connection.loop().schedule(gather, GATHER_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -80,12 +80,11 @@ record Resets(RemotingContext context, QueueLookup queues, ClientDirectory membe
     // A queue whose broker group does not answer is found again by a later pull or commit.
     List<CompletableFuture<Optional<Reset>>> found =
         sessions.ofGroup(topic.group()).stream()
-            .filter(
-                session ->
-                    session.at.topic().equals(topic.topic()) && !session.offset.isConflicted())
+            .filter(session ->
+                session.at.topic().equals(topic.topic()) && !session.offset.isConflicted())
             .map(session -> find(connection, session).exceptionally(failure -> Optional.empty()))
             .toList();
-    var unused =
+    var _ =
         CompletableFuture.allOf(found.toArray(CompletableFuture<?>[]::new))
             .thenRunAsync(
                 () -> {

@@ -92,11 +92,10 @@ record RetryReaders(OffsetCalls calls, ClientDirectory members, OwedSendBacks ow
     }
     return members
         .cohorts(at.group())
-        .thenCompose(
-            cohorts -> {
-              var choice = new ChoiceByFilter(member.get(), cohorts, found);
-              return select(at, found, delivered, cohorts, choice::fate);
-            });
+        .thenCompose(cohorts -> {
+          var choice = new ChoiceByFilter(member.get(), cohorts, found);
+          return select(at, found, delivered, cohorts, choice::fate);
+        });
   }
 
   private CompletableFuture<FetchResponse> select(
@@ -142,11 +141,10 @@ record RetryReaders(OffsetCalls calls, ClientDirectory members, OwedSendBacks ow
     List<Long> consumed = delivered.take(at, 0, Math.max(0, offset));
     return calls
         .markRetries(at.group(), at.queue(), consumed, true)
-        .exceptionally(
-            failure -> {
-              consumed.forEach(again -> delivered.add(at, again));
-              return null;
-            });
+        .exceptionally(failure -> {
+          consumed.forEach(again -> delivered.add(at, again));
+          return null;
+        });
   }
 
   private static boolean needsFilters(FetchResponse found, ReadBatch retry) {

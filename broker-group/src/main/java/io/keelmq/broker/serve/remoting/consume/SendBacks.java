@@ -98,13 +98,12 @@ record SendBacks(
     // Only the C++ clients that ignore the answer leave out both fields.
     boolean ignoresErrors = request.find("originTopic").isEmpty() && wish.messageId().isEmpty();
     return (ignoresErrors ? owe(wish, address, request.connection()) : store(wish, address))
-        .thenApply(
-            isStored -> {
-              if (!isStored) {
-                throw notFound(request);
-              }
-              return Answer.OK;
-            });
+        .thenApply(isStored -> {
+          if (!isStored) {
+            throw notFound(request);
+          }
+          return Answer.OK;
+        });
   }
 
   /** A caller without the right holds up the commits of its group only while it is connected. */
@@ -115,38 +114,33 @@ record SendBacks(
             address,
             next ->
                 (isRepeat.getAndSet(true) ? repeat(wish, next) : store(wish, next))
-                    .exceptionallyCompose(
-                        failure ->
-                            !connection.isWritable()
-                                    && RemotingErrors.of(failure).code()
-                                        == ResponseCode.NO_PERMISSION
-                                ? completedFuture(false)
-                                : CompletableFuture.failedFuture(failure)))
-        .orElseThrow(
-            () -> {
-              // On its next connection the client goes on at its group's offset.
-              connection.close();
-              return new RemotingException(
-                  ResponseCode.BUSY,
-                  "too many queues have failed messages that are not stored yet");
-            });
+                    .exceptionallyCompose(failure ->
+                        !connection.isWritable()
+                                && RemotingErrors.of(failure).code() == ResponseCode.NO_PERMISSION
+                            ? completedFuture(false)
+                            : CompletableFuture.failedFuture(failure)))
+        .orElseThrow(() -> {
+          // On its next connection the client goes on at its group's offset.
+          connection.close();
+          return new RemotingException(
+              ResponseCode.BUSY, "too many queues have failed messages that are not stored yet");
+        });
   }
 
   /** The broker's own repeat has no answer by which its refusal would be counted. */
   private CompletableFuture<Boolean> repeat(Wish wish, MessageAddress address) {
     return store(wish, address)
-        .thenApply(
-            isStored -> {
-              if (!isStored) {
-                wish.permit()
-                    .ignored(
-                        Cause.RETRY_REFUSED,
-                        "",
-                        wish.group(),
-                        "a failed message of queue " + address.queue() + DELETED);
-              }
-              return isStored;
-            });
+        .thenApply(isStored -> {
+          if (!isStored) {
+            wish.permit()
+                .ignored(
+                    Cause.RETRY_REFUSED,
+                    "",
+                    wish.group(),
+                    "a failed message of queue " + address.queue() + DELETED);
+          }
+          return isStored;
+        });
   }
 
   /** Does not throw. The result is false if no message has the address. */
@@ -194,11 +188,10 @@ record SendBacks(
     }
     return all(topics.stream().map(topic -> read(wish, topic, address)).toList())
         .thenApply(each -> each.stream().flatMap(Optional::stream).toList())
-        .thenCompose(
-            found ->
-                topics.size() == 1 || found.isEmpty()
-                    ? completedFuture(found)
-                    : members.consumers(wish.group()).thenApply(all -> choose(wish, found, all)));
+        .thenCompose(found ->
+            topics.size() == 1 || found.isEmpty()
+                ? completedFuture(found)
+                : members.consumers(wish.group()).thenApply(all -> choose(wish, found, all)));
   }
 
   /**
@@ -208,11 +201,10 @@ record SendBacks(
   private static List<Found> choose(Wish wish, List<Found> found, List<Member> members) {
     List<Found> ofGroup =
         found.stream()
-            .filter(
-                one ->
-                    one.isConsumed()
-                        || members.stream()
-                            .anyMatch(member -> member.subscriptions().containsKey(one.topic())))
+            .filter(one ->
+                one.isConsumed()
+                    || members.stream()
+                        .anyMatch(member -> member.subscriptions().containsKey(one.topic())))
             .toList();
     if (ofGroup.isEmpty()) {
       throw unknown("the consumer group is not known to consume the topic of the message");
@@ -233,21 +225,19 @@ record SendBacks(
     // The address has only the low bits of the offset. The end of the queue supplies the others.
     return QueueLookup.fetch(
             home, fetch.clone().setOffset(address.lowOffset()).setConsumerGroup(wish.group()))
-        .thenCompose(
-            bounds -> {
-              OptionalLong offset = address.offsetBelow(bounds.getEndOffset());
-              if (offset.isEmpty()) {
-                return completedFuture(Optional.empty());
-              }
-              // Without the group, because a paused one would get no message.
-              fetch.setOffset(offset.getAsLong()).setMaxMessages(1);
-              return read(home, fetch, 1)
-                  .thenApply(
-                      read ->
-                          read.getBatchesList().stream()
-                              .findFirst()
-                              .map(batch -> found(wish, topic, batch, bounds.getProgress())));
-            });
+        .thenCompose(bounds -> {
+          OptionalLong offset = address.offsetBelow(bounds.getEndOffset());
+          if (offset.isEmpty()) {
+            return completedFuture(Optional.empty());
+          }
+          // Without the group, because a paused one would get no message.
+          fetch.setOffset(offset.getAsLong()).setMaxMessages(1);
+          return read(home, fetch, 1)
+              .thenApply(read ->
+                  read.getBatchesList().stream()
+                      .findFirst()
+                      .map(batch -> found(wish, topic, batch, bounds.getProgress())));
+        });
   }
 
   private CompletableFuture<FetchResponse> read(
@@ -257,19 +247,18 @@ record SendBacks(
         .take()
         .thenCompose(permit -> QueueLookup.fetch(home, fetch))
         .whenCompleteAsync((read, failure) -> permits.release(), context.port().bodyReads())
-        .thenCompose(
-            read -> {
-              if (!read.hasAwaitedStoreTimeMillis()) {
-                return completedFuture(read);
-              }
-              if (tries == MAX_ARCHIVE_TRIES) {
-                throw unknown("the message is being fetched from the archive");
-              }
-              return context
-                  .port()
-                  .completeAfter(new CompletableFuture<>(), read, ArchiveWait.pauseMillis(tries))
-                  .thenCompose(paused -> read(home, fetch, tries + 1));
-            });
+        .thenCompose(read -> {
+          if (!read.hasAwaitedStoreTimeMillis()) {
+            return completedFuture(read);
+          }
+          if (tries == MAX_ARCHIVE_TRIES) {
+            throw unknown("the message is being fetched from the archive");
+          }
+          return context
+              .port()
+              .completeAfter(new CompletableFuture<>(), read, ArchiveWait.pauseMillis(tries))
+              .thenCompose(paused -> read(home, fetch, tries + 1));
+        });
   }
 
   private static Found found(Wish wish, String topic, ReadBatch batch, FetchProgress progress) {

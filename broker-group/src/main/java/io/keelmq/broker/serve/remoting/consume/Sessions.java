@@ -61,7 +61,7 @@ final class Sessions {
   Alarms alarms(Connection connection, LongSupplier nanos) {
     if (alarms == null) {
       alarms = new Alarms(connection.loop(), nanos);
-      var unused = connection.closed().thenRunAsync(alarms::close, connection.loop());
+      var _ = connection.closed().thenRunAsync(alarms::close, connection.loop());
     }
     return alarms;
   }

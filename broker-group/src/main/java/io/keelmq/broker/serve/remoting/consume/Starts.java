@@ -152,10 +152,9 @@ record Starts(
     long youngMillis = context.options().youngQueue().toMillis();
     return calls
         .startMillis(at.group(), at.topic(), position.links().keySet(), context.port().nanoClock())
-        .thenCompose(
-            millis ->
-                position.isYoung(millis - youngMillis)
-                    ? CompletableFuture.completedFuture(0L)
-                    : bounds.offsetAt(at, millis).thenApply(start -> Math.min(start, chosen)));
+        .thenCompose(millis ->
+            position.isYoung(millis - youngMillis)
+                ? CompletableFuture.completedFuture(0L)
+                : bounds.offsetAt(at, millis).thenApply(start -> Math.min(start, chosen)));
   }
 }

@@ -78,27 +78,25 @@ final class ClientRequests {
     return (needsOwner
             ? CompletableFuture.completedFuture(ClientsAnswer.getDefaultInstance())
             : deliver(call))
-        .thenCompose(
-            here ->
-                here.getReached() > 0
-                    ? CompletableFuture.completedFuture(here)
-                    : bounded(() -> askByRoster(call)))
+        .thenCompose(here ->
+            here.getReached() > 0
+                ? CompletableFuture.completedFuture(here)
+                : bounded(() -> askByRoster(call)))
         .thenApply(answer -> answer(clientId, answer));
   }
 
   private CompletableFuture<ClientsAnswer> askByRoster(ClientsCall call) {
     return roster
         .apply(FindClientsRequest.newBuilder().setClientId(call.getClientIds(0)).build())
-        .thenCompose(
-            found ->
-                askInTurn(
-                    found.getConnectionsList().stream()
-                        .map(FoundClients.Found::getBroker)
-                        .distinct()
-                        .toList(),
-                    call.getConsumerGroup().isEmpty()
-                        ? call.toBuilder().setUser(found.getOwner()).build()
-                        : call));
+        .thenCompose(found ->
+            askInTurn(
+                found.getConnectionsList().stream()
+                    .map(FoundClients.Found::getBroker)
+                    .distinct()
+                    .toList(),
+                call.getConsumerGroup().isEmpty()
+                    ? call.toBuilder().setUser(found.getOwner()).build()
+                    : call));
   }
 
   /** Goes on only if the client was not reached: it must not get a request twice. */
@@ -108,11 +106,10 @@ final class ClientRequests {
     }
     return brokers
         .apply(addresses.get(0), call)
-        .thenCompose(
-            answer ->
-                answer.getReached() > 0
-                    ? CompletableFuture.completedFuture(answer)
-                    : askInTurn(addresses.subList(1, addresses.size()), call));
+        .thenCompose(answer ->
+            answer.getReached() > 0
+                ? CompletableFuture.completedFuture(answer)
+                : askInTurn(addresses.subList(1, addresses.size()), call));
   }
 
   private static Answer answer(String clientId, ClientsAnswer answer) {
@@ -130,14 +127,11 @@ final class ClientRequests {
   /** See {@link ClientDirectory#sendToGroup}. A broker that fails reaches none of its members. */
   CompletableFuture<Integer> sendToGroup(
       String group, RequestCode code, Map<String, String> fields, ByteString body) {
-    return bounded(
-        () ->
-            roster
-                .apply(FindClientsRequest.newBuilder().setConsumerGroup(group).build())
-                .thenCompose(
-                    found ->
-                        sendToEach(
-                            found, call(code, fields, body).setConsumerGroup(group).build())));
+    return bounded(() ->
+        roster
+            .apply(FindClientsRequest.newBuilder().setConsumerGroup(group).build())
+            .thenCompose(found ->
+                sendToEach(found, call(code, fields, body).setConsumerGroup(group).build())));
   }
 
   private CompletableFuture<Integer> sendToEach(FoundClients found, ClientsCall call) {
@@ -197,21 +191,20 @@ final class ClientRequests {
     var timeout = Duration.ofMillis(Math.min(call.getTimeoutMillis(), LONGEST.toMillis()));
     return connection
         .call(code, call.getFieldsMap(), call.getBody(), timeout)
-        .handle(
-            (answer, failure) -> {
-              var result = ClientsAnswer.newBuilder().setReached(1);
-              return failure != null
-                  ? result
-                      .setFailure(
-                          "the client did not answer: " + RemotingErrors.of(failure).getMessage())
-                      .build()
-                  : result
-                      .setCode(answer.code())
-                      .setRemark(answer.remark())
-                      .putAllFields(answer.fields())
-                      .setBody(answer.body())
-                      .build();
-            });
+        .handle((answer, failure) -> {
+          var result = ClientsAnswer.newBuilder().setReached(1);
+          return failure != null
+              ? result
+                  .setFailure(
+                      "the client did not answer: " + RemotingErrors.of(failure).getMessage())
+                  .build()
+              : result
+                  .setCode(answer.code())
+                  .setRemark(answer.remark())
+                  .putAllFields(answer.fields())
+                  .setBody(answer.body())
+                  .build();
+        });
   }
 
   /** Asks the members at this broker to rebalance, each by its own name of the group. */

@@ -365,14 +365,13 @@ final class ClientRoster {
         }
       }
       case TOPIC ->
-          byGroup.forEach(
-              (group, consumers) -> {
-                if (consumers.values().stream()
-                    .flatMap(consumer -> consumer.getSubscriptionsList().stream())
-                    .anyMatch(subscription -> subscription.getTopic().equals(request.getTopic()))) {
-                  found.addConsumerGroups(group);
-                }
-              });
+          byGroup.forEach((group, consumers) -> {
+            if (consumers.values().stream()
+                .flatMap(consumer -> consumer.getSubscriptionsList().stream())
+                .anyMatch(subscription -> subscription.getTopic().equals(request.getTopic()))) {
+              found.addConsumerGroups(group);
+            }
+          });
       case PRODUCER_GROUP -> addProducers(found, request.getProducerGroup());
       case CLIENT_ID -> {
         found.setOwner(owners.of(request.getClientId()));
@@ -406,12 +405,11 @@ final class ClientRoster {
             Comparator.<Entry, String>comparing(entry -> entry.connection.getClientId())
                 .thenComparing(Entry::isQuiet)
                 .thenComparing(entry -> entry.run.broker))
-        .forEach(
-            entry ->
-                found
-                    .addConnectionsBuilder()
-                    .setBroker(entry.run.broker)
-                    .setConnection(part.apply(entry.connection)));
+        .forEach(entry ->
+            found
+                .addConnectionsBuilder()
+                .setBroker(entry.run.broker)
+                .setConnection(part.apply(entry.connection)));
   }
 
   private static ReportedConnection.Builder bare(ReportedConnection connection) {

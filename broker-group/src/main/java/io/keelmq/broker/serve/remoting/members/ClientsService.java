@@ -69,35 +69,33 @@ final class ClientsService extends RemotingClientsGrpc.RemotingClientsImplBase {
   public void callClients(ClientsCall call, StreamObserver<ClientsAnswer> caller) {
     serve(
         done -> {
-          var unused =
+          var _ =
               requests
                   .deliver(call)
-                  .whenComplete(
-                      (answer, failure) ->
-                          done.accept(
-                              failure == null
-                                  ? new Answer.Final<>(answer)
-                                  : new Answer.Refused<>(
-                                      new RpcError(
-                                          Code.TOO_MANY_REQUESTS,
-                                          RemotingErrors.of(failure).getMessage()))));
+                  .whenComplete((answer, failure) ->
+                      done.accept(
+                          failure == null
+                              ? new Answer.Final<>(answer)
+                              : new Answer.Refused<>(
+                                  new RpcError(
+                                      Code.TOO_MANY_REQUESTS,
+                                      RemotingErrors.of(failure).getMessage()))));
         },
         caller);
   }
 
   private static <R> void serve(AtLeader<R> work, StreamObserver<R> caller) {
     Observers.calm(caller);
-    work.run(
-        answer -> {
-          if (answer instanceof Answer.Final<R> done) {
-            Observers.respond(caller, done.response());
-          } else {
-            RpcError why =
-                answer instanceof Answer.Refused<R> refused
-                    ? refused.why()
-                    : ((Answer.NotDone<R>) answer).why();
-            caller.onError(StatusDetails.toException(why.code(), why.message()));
-          }
-        });
+    work.run(answer -> {
+      if (answer instanceof Answer.Final<R> done) {
+        Observers.respond(caller, done.response());
+      } else {
+        RpcError why =
+            answer instanceof Answer.Refused<R> refused
+                ? refused.why()
+                : ((Answer.NotDone<R>) answer).why();
+        caller.onError(StatusDetails.toException(why.code(), why.message()));
+      }
+    });
   }
 }

@@ -68,9 +68,8 @@ public final class Cohorts {
     this.obstacle =
         this.presences.stream()
             .map(each -> each.consumer())
-            .flatMap(
-                its ->
-                    obstacle(its.getOrderly(), its.getConsumeType().equals(Session.PUSH)).stream())
+            .flatMap(its ->
+                obstacle(its.getOrderly(), its.getConsumeType().equals(Session.PUSH)).stream())
             .findFirst();
   }
 
@@ -184,10 +183,9 @@ public final class Cohorts {
 
   private Stream<Cohort> subscribers(String topic, Predicate<ReportedSubscription> selected) {
     return presences.stream()
-        .filter(
-            each ->
-                each.consumer().getSubscriptionsList().stream()
-                    .anyMatch(its -> its.getTopic().equals(topic) && selected.test(its)))
+        .filter(each ->
+            each.consumer().getSubscriptionsList().stream()
+                .anyMatch(its -> its.getTopic().equals(topic) && selected.test(its)))
         .flatMap(each -> of(each.clientId()).stream());
   }
 }

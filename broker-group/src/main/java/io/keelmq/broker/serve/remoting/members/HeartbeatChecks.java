@@ -33,7 +33,7 @@ record HeartbeatChecks(
   CompletableFuture<Void> check(
       Optional<Announced> before, Announced now, CompletableFuture<Void> reported) {
     if (!now.permit().user().isEmpty() && before.filter(now::hasIdAndUserOf).isEmpty()) {
-      var unused = reported.thenCompose(done -> checkOwner(now));
+      var _ = reported.thenCompose(done -> checkOwner(now));
     }
     var ofNewGroups = new ArrayList<CompletableFuture<Void>>();
     for (var each : now.consumers().entrySet()) {
@@ -51,18 +51,17 @@ record HeartbeatChecks(
   private CompletableFuture<Void> checkOwner(Announced now) {
     return roster
         .apply(FindClientsRequest.newBuilder().setClientId(now.client().id()).build())
-        .thenAccept(
-            found -> {
-              if (!found.getOwner().isEmpty() && !found.getOwner().equals(now.permit().user())) {
-                now.permit()
-                    .ignored(
-                        Cause.CLIENT_ID_TAKEN,
-                        "",
-                        "",
-                        "user %s has announced this id first, and gets the replies for it"
-                            .formatted(found.getOwner()));
-              }
-            });
+        .thenAccept(found -> {
+          if (!found.getOwner().isEmpty() && !found.getOwner().equals(now.permit().user())) {
+            now.permit()
+                .ignored(
+                    Cause.CLIENT_ID_TAKEN,
+                    "",
+                    "",
+                    "user %s has announced this id first, and gets the replies for it"
+                        .formatted(found.getOwner()));
+          }
+        });
   }
 
   private void checkTopics(Permit permit, String group, Member member) {
@@ -76,20 +75,17 @@ record HeartbeatChecks(
   private CompletableFuture<Void> checkSettings(Permit permit, String group) {
     return unusedSettings
         .apply(group)
-        .thenAccept(
-            found ->
-                found
-                    .filter(
-                        settings ->
-                            !settings.equals(ConsumerGroupSettings.of(ConsumptionKind.LEASE)))
-                    .ifPresent(
-                        settings ->
-                            permit.ignored(
-                                Cause.NOT_SUPPORTED,
-                                "",
-                                group,
-                                ("the group was %s. A Remoting consumer makes it one of kind offset, without these"
-                                        + " settings: set them in the consumer, as with setMaxReconsumeTimes")
-                                    .formatted(settings.describe()))));
+        .thenAccept(found ->
+            found
+                .filter(
+                    settings -> !settings.equals(ConsumerGroupSettings.of(ConsumptionKind.LEASE)))
+                .ifPresent(settings ->
+                    permit.ignored(
+                        Cause.NOT_SUPPORTED,
+                        "",
+                        group,
+                        ("the group was %s. A Remoting consumer makes it one of kind offset, without these"
+                                + " settings: set them in the consumer, as with setMaxReconsumeTimes")
+                            .formatted(settings.describe()))));
   }
 }

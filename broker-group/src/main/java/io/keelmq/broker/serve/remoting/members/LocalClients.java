@@ -98,7 +98,7 @@ final class LocalClients {
                 new Session(
                     connection, ids.incrementAndGet(), new QueueUse(notedQueues, heldAfter)));
     if (!session.isRegistered && register(session)) {
-      var unused = connection.closed().thenRun(() -> closed(session));
+      var _ = connection.closed().thenRun(() -> closed(session));
       listener.opened();
     }
     return session;

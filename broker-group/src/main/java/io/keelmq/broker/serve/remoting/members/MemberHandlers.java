@@ -62,20 +62,18 @@ record MemberHandlers(
     stuckPulls.heartbeat(request.connection(), announced);
     announced
         .consumers()
-        .forEach(
-            (group, member) ->
-                member.subscriptions().keySet().forEach(topic -> missing.subscribed(group, topic)));
+        .forEach((group, member) ->
+            member.subscriptions().keySet().forEach(topic -> missing.subscribed(group, topic)));
     CompletableFuture<Void> reported = reporter.flush();
     var steps = new ArrayList<>(List.of(reported, checks.check(before, announced, reported)));
     announced
         .consumers()
-        .forEach(
-            (group, member) -> {
-              Optional<Member> known = before.map(earlier -> earlier.consumers().get(group));
-              if (!member.broadcast() && known.filter(member::hasFiltersOf).isEmpty()) {
-                steps.add(reported.thenCompose(done -> storeIfMembersDiffer(session, group)));
-              }
-            });
+        .forEach((group, member) -> {
+          Optional<Member> known = before.map(earlier -> earlier.consumers().get(group));
+          if (!member.broadcast() && known.filter(member::hasFiltersOf).isEmpty()) {
+            steps.add(reported.thenCompose(done -> storeIfMembersDiffer(session, group)));
+          }
+        });
     return after(CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new)));
   }
 
@@ -83,11 +81,8 @@ record MemberHandlers(
   private CompletableFuture<Void> storeIfMembersDiffer(Session session, String group) {
     return leader
         .apply(question(session, group))
-        .thenCompose(
-            ids ->
-                ids.getDiffer()
-                    ? storeFilters.apply(group)
-                    : CompletableFuture.completedFuture(null))
+        .thenCompose(ids ->
+            ids.getDiffer() ? storeFilters.apply(group) : CompletableFuture.completedFuture(null))
         .exceptionally(failure -> null);
   }
 
@@ -196,25 +191,21 @@ record MemberHandlers(
         connection,
         leader
             .apply(question(session, group))
-            .handle(
-                (ids, failure) ->
-                    failure == null
-                        ? list(ids.getClientIdsList(), asker)
-                        : noList(request, failure)));
+            .handle((ids, failure) ->
+                failure == null ? list(ids.getClientIdsList(), asker) : noList(request, failure)));
   }
 
   private static ListMemberIdsRequest question(Session session, String group) {
     var question = ListMemberIdsRequest.newBuilder().setGroup(group).setHost(session.host);
     session
         .member(group)
-        .ifPresent(
-            asker ->
-                question
-                    .setClientId(asker.client().id())
-                    .addAllTopics(
-                        asker.subscriptions().keySet().stream()
-                            .filter(topic -> !Presence.isRetryTopic(topic))
-                            .toList()));
+        .ifPresent(asker ->
+            question
+                .setClientId(asker.client().id())
+                .addAllTopics(
+                    asker.subscriptions().keySet().stream()
+                        .filter(topic -> !Presence.isRetryTopic(topic))
+                        .toList()));
     return question.build();
   }
 

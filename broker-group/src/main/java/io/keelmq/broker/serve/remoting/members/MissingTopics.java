@@ -52,14 +52,13 @@ final class MissingTopics {
   /** Call this every second. Returns the consumer groups that should rebalance. */
   synchronized Set<String> check() {
     var groups = new TreeSet<String>();
-    waits.forEach(
-        (subscription, wait) -> {
-          wait.checks++;
-          if (exists.test(subscription.topic())) {
-            wait.notices++;
-            groups.add(subscription.group());
-          }
-        });
+    waits.forEach((subscription, wait) -> {
+      wait.checks++;
+      if (exists.test(subscription.topic())) {
+        wait.notices++;
+        groups.add(subscription.group());
+      }
+    });
     waits.values().removeIf(wait -> wait.notices == NOTICES || wait.checks == REMEMBERED_CHECKS);
     return groups;
   }

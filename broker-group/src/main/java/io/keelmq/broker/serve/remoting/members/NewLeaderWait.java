@@ -61,16 +61,15 @@ final class NewLeaderWait {
     awaited.addAll(all);
     knowsBrokers = true;
     for (String broker : all) {
-      var unused =
+      var _ =
           hasClients
               .apply(broker)
-              .whenComplete(
-                  (has, failure) -> {
-                    if (failure != null || !has) {
-                      awaited.remove(broker);
-                    }
-                    check();
-                  });
+              .whenComplete((has, failure) -> {
+                if (failure != null || !has) {
+                  awaited.remove(broker);
+                }
+                check();
+              });
     }
     return true;
   }

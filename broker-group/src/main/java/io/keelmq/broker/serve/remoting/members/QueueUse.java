@@ -173,31 +173,28 @@ final class QueueUse {
   /** Adds the queues of a subscription. */
   synchronized void describe(String group, ReportedSubscription.Builder to) {
     queues(group, to.getTopic())
-        .forEach(
-            (queue, use) -> {
-              if (use.isPulled) {
-                to.addPulledQueues(queue);
-              }
-              if (use.isBehind && use.committedNanos - use.behindNanos > heldNanos) {
-                to.addHeldOffsetsBuilder().setQueue(queue).setOffset(use.committedOffset);
-              }
-            });
+        .forEach((queue, use) -> {
+          if (use.isPulled) {
+            to.addPulledQueues(queue);
+          }
+          if (use.isBehind && use.committedNanos - use.behindNanos > heldNanos) {
+            to.addHeldOffsetsBuilder().setQueue(queue).setOffset(use.committedOffset);
+          }
+        });
   }
 
   /** Adds the offsets of a consumer's pulls, also in topics to which it does not subscribe. */
   synchronized void describePulls(ReportedConsumer.Builder to) {
     uses.getOrDefault(to.getGroup(), Map.of())
-        .forEach(
-            (topic, queues) -> {
-              var offsets = PulledOffsets.newBuilder();
-              queues.forEach(
-                  (queue, use) -> {
-                    if (use.pulledOffset != NONE) {
-                      offsets.putByQueue(queue, use.pulledOffset);
-                    }
-                  });
-              to.putPulled(topic, offsets.build());
-            });
+        .forEach((topic, queues) -> {
+          var offsets = PulledOffsets.newBuilder();
+          queues.forEach((queue, use) -> {
+            if (use.pulledOffset != NONE) {
+              offsets.putByQueue(queue, use.pulledOffset);
+            }
+          });
+          to.putPulled(topic, offsets.build());
+        });
   }
 
   synchronized void close() {

@@ -110,12 +110,11 @@ public final class RemotingMembers implements ClientDirectory {
             new HeartbeatChecks(this::exists, this::unusedSettings, this::find),
             question ->
                 memberIds(question)
-                    .thenCompose(
-                        ids ->
-                            ids.getDiffer()
-                                ? differ(question.getGroup(), cohorts(question.getGroup()))
-                                    .thenApply(stored -> ids)
-                                : CompletableFuture.completedFuture(ids)),
+                    .thenCompose(ids ->
+                        ids.getDiffer()
+                            ? differ(question.getGroup(), cohorts(question.getGroup()))
+                                .thenApply(stored -> ids)
+                            : CompletableFuture.completedFuture(ids)),
             (connection, group, member) ->
                 leaveListeners.forEach(listener -> listener.left(connection, group, member)),
             group -> differ(group, currentCohorts(group)),
@@ -134,14 +133,12 @@ public final class RemotingMembers implements ClientDirectory {
   public void addTo(GrpcServers servers) {
     context.port().clients().setPulling(leader);
     servers.addService(new ClientsService(leader, events, requests).bindService());
-    servers.add(
-        shared ->
-            GrpcServers.Protocol.listening(
-                effects -> {
-                  if (effects.isEmpty()) {
-                    leader.leadershipChanged();
-                  }
-                }));
+    servers.add(shared ->
+        GrpcServers.Protocol.listening(effects -> {
+          if (effects.isEmpty()) {
+            leader.leadershipChanged();
+          }
+        }));
   }
 
   /** Called before the port closes its connections, whose clients then stay members for a while. */
@@ -269,11 +266,10 @@ public final class RemotingMembers implements ClientDirectory {
               .toList());
     }
     return find(FindClientsRequest.newBuilder().setConsumerGroup(group).build())
-        .thenApply(
-            found ->
-                firstOfEach(found).stream()
-                    .map(each -> Presence.member(each, each.getConsumers(0)))
-                    .toList());
+        .thenApply(found ->
+            firstOfEach(found).stream()
+                .map(each -> Presence.member(each, each.getConsumers(0)))
+                .toList());
   }
 
   @Override
@@ -455,7 +451,7 @@ public final class RemotingMembers implements ClientDirectory {
 
     @Override
     public void closed() {
-      var unused = reporter.flush();
+      var _ = reporter.flush();
     }
 
     @Override

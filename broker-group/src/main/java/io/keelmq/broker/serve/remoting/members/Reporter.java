@@ -158,7 +158,7 @@ final class Reporter {
   }
 
   private void send(ClientReport report) {
-    var unused =
+    var _ =
         leader
             .apply(report)
             .whenComplete((response, failure) -> ended(report, Optional.ofNullable(response)));
@@ -186,7 +186,7 @@ final class Reporter {
       }
     }
     if (continues && !isAccepted) {
-      var unused = later.thenRun(() -> waiting.complete(null));
+      var _ = later.thenRun(() -> waiting.complete(null));
     } else {
       waiting.complete(null);
     }

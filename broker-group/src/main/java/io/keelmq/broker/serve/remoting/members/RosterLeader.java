@@ -133,20 +133,19 @@ final class RosterLeader implements PullingMembers {
   }
 
   AtLeader<ClientReportResponse> report(ClientReport report) {
-    return inTerm(
-        now -> {
-          ClientRoster.Outcome outcome = now.roster().apply(report);
-          self.needsSweeps();
-          now.start().check();
-          notifyMembers(now);
-          return outcome == ClientRoster.Outcome.FULL
-              ? refusal(
-                  "the leader has reached its limit on Remoting clients: raise its setting memory")
-              : new Answer.Final<>(
-                  ClientReportResponse.newBuilder()
-                      .setStartOver(outcome == ClientRoster.Outcome.START_OVER)
-                      .build());
-        });
+    return inTerm(now -> {
+      ClientRoster.Outcome outcome = now.roster().apply(report);
+      self.needsSweeps();
+      now.start().check();
+      notifyMembers(now);
+      return outcome == ClientRoster.Outcome.FULL
+          ? refusal(
+              "the leader has reached its limit on Remoting clients: raise its setting memory")
+          : new Answer.Final<>(
+              ClientReportResponse.newBuilder()
+                  .setStartOver(outcome == ClientRoster.Outcome.START_OVER)
+                  .build());
+    });
   }
 
   /**
@@ -182,7 +181,7 @@ final class RosterLeader implements PullingMembers {
   }
 
   private void listIfGroupFits(ListMemberIdsRequest request, Consumer<Answer<MemberIds>> done) {
-    var unused =
+    var _ =
         limit
             .check(request.getGroup())
             .thenAccept(full -> whenKnown(() -> done.accept(list(request, full))));
@@ -199,13 +198,12 @@ final class RosterLeader implements PullingMembers {
   }
 
   AtLeader<FoundClients> find(FindClientsRequest request) {
-    return query(
-        roster -> {
-          FoundClients found = roster.find(request);
-          return found.getSerializedSize() > MAX_ANSWER_BYTES
-              ? refusal("the list of these clients has more than " + MAX_ANSWER_BYTES + " bytes")
-              : new Answer.Final<>(found);
-        });
+    return query(roster -> {
+      FoundClients found = roster.find(request);
+      return found.getSerializedSize() > MAX_ANSWER_BYTES
+          ? refusal("the list of these clients has more than " + MAX_ANSWER_BYTES + " bytes")
+          : new Answer.Final<>(found);
+    });
   }
 
   private static <R> Answer<R> refusal(String why) {
@@ -214,11 +212,10 @@ final class RosterLeader implements PullingMembers {
 
   private <R> AtLeader<R> query(Function<ClientRoster, Answer<R>> query) {
     AtLeader<R> ifKnown =
-        inTerm(
-            now ->
-                now.start().over().isDone()
-                    ? query.apply(now.roster())
-                    : new Answer.NotDone<>(RpcError.noLeader("another term has begun")));
+        inTerm(now ->
+            now.start().over().isDone()
+                ? query.apply(now.roster())
+                : new Answer.NotDone<>(RpcError.noLeader("another term has begun")));
     return done -> whenKnown(() -> ifKnown.run(done));
   }
 
@@ -241,7 +238,7 @@ final class RosterLeader implements PullingMembers {
         .ifPresentOrElse(
             now -> {
               await(now);
-              var unused = now.start().over().thenRun(task);
+              var _ = now.start().over().thenRun(task);
             },
             task);
   }
@@ -267,34 +264,32 @@ final class RosterLeader implements PullingMembers {
     }
     now.roster()
         .takeRebalances()
-        .forEach(
-            (broker, groups) -> {
-              if (broker.equals(address)) {
-                self.rebalance(groups);
-              } else {
-                var unused =
-                    context
-                        .groups()
-                        .peers()
-                        .call(
-                            broker,
-                            RemotingClientsGrpc.getRebalanceMethod(),
-                            RebalanceRequest.newBuilder().addAllGroups(groups).build(),
-                            CALL_MILLIS);
-              }
-            });
+        .forEach((broker, groups) -> {
+          if (broker.equals(address)) {
+            self.rebalance(groups);
+          } else {
+            var _ =
+                context
+                    .groups()
+                    .peers()
+                    .call(
+                        broker,
+                        RemotingClientsGrpc.getRebalanceMethod(),
+                        RebalanceRequest.newBuilder().addAllGroups(groups).build(),
+                        CALL_MILLIS);
+          }
+        });
   }
 
   /** Drops dead brokers, and checks for mistakes. Called by one thread at a time. */
   void sweep() {
     term()
         .filter(now -> !now.roster().isEmpty())
-        .ifPresent(
-            now -> {
-              now.roster().expire();
-              notifyMembers(now);
-              now.traps().check(now.roster(), context.port().now());
-            });
+        .ifPresent(now -> {
+          now.roster().expire();
+          notifyMembers(now);
+          now.traps().check(now.roster(), context.port().now());
+        });
   }
 
   boolean isIdle() {
@@ -343,14 +338,13 @@ final class RosterLeader implements PullingMembers {
         roster.members(group).stream()
             .flatMap(member -> member.topics().stream())
             .forEach(topic -> byTopic.merge(topic, 1, Integer::sum));
-        byTopic.forEach(
-            (topic, members) ->
-                counts.add(
-                    Backlog.newBuilder()
-                        .setConsumerGroup(group)
-                        .setTopic(topic)
-                        .setMembers(members)
-                        .build()));
+        byTopic.forEach((topic, members) ->
+            counts.add(
+                Backlog.newBuilder()
+                    .setConsumerGroup(group)
+                    .setTopic(topic)
+                    .setMembers(members)
+                    .build()));
       }
     }
     return counts;

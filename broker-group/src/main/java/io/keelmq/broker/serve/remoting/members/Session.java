@@ -203,14 +203,13 @@ final class Session {
             .setConsumeType(member.consumeType())
             .setConsumeFromWhere(member.consumeFromWhere());
     new TreeMap<>(member.subscriptions())
-        .forEach(
-            (topic, subscribed) ->
-                consumer.addSubscriptions(
-                    ReportedSubscription.newBuilder()
-                        .setTopic(topic)
-                        .setFilter(subscribed.filter().expression())
-                        .setSql(subscribed.filter().kind() == FilterText.Kind.SQL)
-                        .setVersion(subscribed.version())));
+        .forEach((topic, subscribed) ->
+            consumer.addSubscriptions(
+                ReportedSubscription.newBuilder()
+                    .setTopic(topic)
+                    .setFilter(subscribed.filter().expression())
+                    .setSql(subscribed.filter().kind() == FilterText.Kind.SQL)
+                    .setVersion(subscribed.version())));
     return consumer.build();
   }
 }

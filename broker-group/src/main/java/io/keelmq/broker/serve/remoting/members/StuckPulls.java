@@ -124,19 +124,16 @@ final class StuckPulls {
         return;
       }
     }
-    var unused =
+    var _ =
         roster
             .apply(FindClientsRequest.newBuilder().setConsumerGroup(group).build())
             // Without a leader, the client could not take its queues again.
-            .handle(
-                (found, failure) ->
-                    keepStuck(session, group, Optional.ofNullable(found).map(GroupMembers::of)))
-            .thenCompose(
-                isStuck ->
-                    isStuck && isJava
-                        ? IdleTopics.ask(commit)
-                            .thenAccept(topics -> keepIdle(session, group, topics))
-                        : CompletableFuture.completedFuture(null))
+            .handle((found, failure) ->
+                keepStuck(session, group, Optional.ofNullable(found).map(GroupMembers::of)))
+            .thenCompose(isStuck ->
+                isStuck && isJava
+                    ? IdleTopics.ask(commit).thenAccept(topics -> keepIdle(session, group, topics))
+                    : CompletableFuture.completedFuture(null))
             .whenComplete((checked, failure) -> step(session, commit, group, 0));
   }
 
@@ -162,15 +159,13 @@ final class StuckPulls {
       repairs
           .stuck
           .entrySet()
-          .removeIf(
-              each ->
-                  each.getKey().group().equals(group)
-                      && (members.isEmpty()
-                          || members.get().presences.stream()
-                              .filter(presence -> isElsewhere(session, presence))
-                              .anyMatch(
-                                  presence ->
-                                      presence.pulls(each.getKey().name(), each.getValue()))));
+          .removeIf(each ->
+              each.getKey().group().equals(group)
+                  && (members.isEmpty()
+                      || members.get().presences.stream()
+                          .filter(presence -> isElsewhere(session, presence))
+                          .anyMatch(
+                              presence -> presence.pulls(each.getKey().name(), each.getValue()))));
       return repairs.isStuck(group);
     }
   }
@@ -236,12 +231,10 @@ final class StuckPulls {
       var byVersion = new TreeMap<Long, Topic>();
       announced
           .consumers()
-          .forEach(
-              (group, member) ->
-                  member
-                      .subscriptions()
-                      .forEach(
-                          (topic, its) -> byVersion.put(its.version(), new Topic(group, topic))));
+          .forEach((group, member) ->
+              member
+                  .subscriptions()
+                  .forEach((topic, its) -> byVersion.put(its.version(), new Topic(group, topic))));
       Optional.ofNullable(byVersion.lastEntry())
           .map(Map.Entry::getValue)
           .filter(topic -> repairs.groups.containsKey(topic.group()))

@@ -165,26 +165,23 @@ final class Traps {
       // The others do not depend on each other: each reads all queues, or those that it chooses.
       clients
           .values()
-          .removeIf(
-              its ->
-                  isBroadcast(its)
-                      || its.stream().anyMatch(each -> each.consumer().getPops())
-                      || its.stream().noneMatch(each -> each.consumer().getRebalances()));
+          .removeIf(its ->
+              isBroadcast(its)
+                  || its.stream().anyMatch(each -> each.consumer().getPops())
+                  || its.stream().noneMatch(each -> each.consumer().getRebalances()));
       clients.forEach(this::checkId);
       checkOrder();
       var topics = new TreeMap<String, Map<String, ReportedSubscription>>();
-      clients.forEach(
-          (id, its) -> {
-            for (ReportedSubscription each : its.get(0).subscriptions()) {
-              topics.computeIfAbsent(each.getTopic(), first -> new TreeMap<>()).put(id, each);
-            }
-          });
+      clients.forEach((id, its) -> {
+        for (ReportedSubscription each : its.get(0).subscriptions()) {
+          topics.computeIfAbsent(each.getTopic(), first -> new TreeMap<>()).put(id, each);
+        }
+      });
       topics.forEach(this::checkSubscriptions);
-      topics.forEach(
-          (topic, members) ->
-              usedLayouts
-                  .computeIfAbsent(topic, layouts)
-                  .ifPresent(layout -> checkQueues(layout, members.keySet())));
+      topics.forEach((topic, members) ->
+          usedLayouts
+              .computeIfAbsent(topic, layouts)
+              .ifPresent(layout -> checkQueues(layout, members.keySet())));
     }
 
     private void checkModels() {
@@ -236,12 +233,9 @@ final class Traps {
       }
       if (byFilter.size() > 1) {
         var parts = new ArrayList<String>();
-        byFilter.forEach(
-            (filter, ids) ->
-                parts.add(
-                    (filter.isEmpty() ? "not subscribed" : shown(filter))
-                        + ": "
-                        + some(ids, ", ")));
+        byFilter.forEach((filter, ids) ->
+            parts.add(
+                (filter.isEmpty() ? "not subscribed" : shown(filter)) + ": " + some(ids, ", ")));
         saw(
             new Case(Cause.SUBSCRIPTIONS_DIFFER, group, topic, ""),
             byFilter.size(),

@@ -154,7 +154,7 @@ final class Pop implements PollClient<PopResponse> {
     // The connection counts the bytes from the answer on.
     int bytes = response.getSerializedSize();
     context.port().deliveries().add(bytes);
-    var unused = result.thenRun(() -> context.port().deliveries().release(bytes));
+    var _ = result.thenRun(() -> context.port().deliveries().release(bytes));
 
     long leasedMillis = popMillis();
     if (leased.stream().allMatch(message -> message.getAttempt() == 1)) {
@@ -213,7 +213,7 @@ final class Pop implements PollClient<PopResponse> {
 
   /** Continues on the loop, unless the pop has ended. Any thread may call this. */
   private <T> void then(CompletableFuture<T> future, Consumer<T> next) {
-    var unused =
+    var _ =
         future.whenCompleteAsync(
             (value, failure) -> step(next, value, failure), request.connection().loop());
   }

@@ -155,11 +155,10 @@ record PopPoll(PoppedGroup group, PopRequest request, MessageFilter filter)
           && message.getOffset() < RecordSource.endOf(run)) {
         message.setStoreTimeMillis(run.timeMillis());
         run.source()
-            .ifPresent(
-                source ->
-                    message
-                        .getSourceBuilder()
-                        .setTopic(state.topic(source.topicId()).map(Topic::name).orElse("")));
+            .ifPresent(source ->
+                message
+                    .getSourceBuilder()
+                    .setTopic(state.topic(source.topicId()).map(Topic::name).orElse("")));
         return;
       }
     }

@@ -39,7 +39,7 @@ final class PopSession {
         PopSession.class,
         () -> {
           var session = new PopSession();
-          var unused = connection.closed().thenRunAsync(session::closed, connection.loop());
+          var _ = connection.closed().thenRunAsync(session::closed, connection.loop());
           return session;
         });
   }

@@ -68,20 +68,19 @@ record PopSettlements(RemotingContext context, PolledGroups<PoppedGroup> groups)
   private CompletableFuture<SettlePoppedResponse> store(
       PoppedGroup holder, SettlePoppedRequest settlement, long endNanos) {
     return RemotingErrors.<SettlePoppedResponse>future(caller -> holder.settle(settlement, caller))
-        .exceptionallyCompose(
-            failure -> {
-              if (RemotingErrors.of(failure).code() != ResponseCode.NOT_AVAILABLE
-                  || context.port().now() - endNanos >= 0) {
-                return CompletableFuture.failedFuture(failure);
-              }
-              var paused = new CompletableFuture<Void>();
-              var unused =
-                  context
-                      .port()
-                      .timer()
-                      .schedule(() -> paused.complete(null), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-              return paused.thenCompose(over -> store(holder, settlement, endNanos));
-            });
+        .exceptionallyCompose(failure -> {
+          if (RemotingErrors.of(failure).code() != ResponseCode.NOT_AVAILABLE
+              || context.port().now() - endNanos >= 0) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          var paused = new CompletableFuture<Void>();
+          var _ =
+              context
+                  .port()
+                  .timer()
+                  .schedule(() -> paused.complete(null), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+          return paused.thenCompose(over -> store(holder, settlement, endNanos));
+        });
   }
 
   private static Answer refusal(Throwable failure) {

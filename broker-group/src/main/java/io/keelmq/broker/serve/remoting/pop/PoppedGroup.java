@@ -70,11 +70,10 @@ record PoppedGroup(
             // Only push consumers pop, and they send acknowledgements asynchronously.
             /* inBackground= */ true,
             results -> results.stream().allMatch(result -> result.handle().isPresent()));
-    return settling.map(
-        all ->
-            all
-                ? new Answer.Final<>(SettlePoppedResponse.getDefaultInstance())
-                : new Answer.Refused<>(Settling.NOT_SETTLED));
+    return settling.map(all ->
+        all
+            ? new Answer.Final<>(SettlePoppedResponse.getDefaultInstance())
+            : new Answer.Refused<>(Settling.NOT_SETTLED));
   }
 
   AtLeader<StartPoppingResponse> starting(StartPoppingRequest request) {
@@ -98,12 +97,11 @@ record PoppedGroup(
     var use = GetGroupUseResponse.newBuilder().setAssignsPops(state.assignsPops(consumerGroup));
     state
         .consumerGroup(consumerGroup)
-        .ifPresent(
-            group ->
-                use.setKind(ReplyMapper.group(consumerGroup, group.settings()).getKind())
-                    .setUsed(
-                        state.refusesOffsets(consumerGroup).isPresent()
-                            || !state.topicsOf(group.id()).isEmpty()));
+        .ifPresent(group ->
+            use.setKind(ReplyMapper.group(consumerGroup, group.settings()).getKind())
+                .setUsed(
+                    state.refusesOffsets(consumerGroup).isPresent()
+                        || !state.topicsOf(group.id()).isEmpty()));
     return use.build();
   }
 

@@ -50,26 +50,24 @@ record PendingHandler(RemotingContext context, Origins origins) {
     return HalfTopics.of(request.connection())
         .find(context, address.topicHash())
         .thenCompose(topic -> context.topic(topic.orElseThrow(PendingHandler::noHalfMessage)))
-        .thenApply(
-            layout -> {
-              ServerContext holder =
-                  address.isInFirstGroup()
-                      ? context.first()
-                      : context
-                          .groupOf(layout, address.queue())
-                          .orElseThrow(PendingHandler::noHalfMessage);
-              return new PendingHandle(
-                  layout.topic(), new HeldName(address.id(), holder.nameForIds()), "");
-            });
+        .thenApply(layout -> {
+          ServerContext holder =
+              address.isInFirstGroup()
+                  ? context.first()
+                  : context
+                      .groupOf(layout, address.queue())
+                      .orElseThrow(PendingHandler::noHalfMessage);
+          return new PendingHandle(
+              layout.topic(), new HeldName(address.id(), holder.nameForIds()), "");
+        });
   }
 
   private CompletableFuture<Answer> end(Request request, PendingHandle handle, boolean commit) {
     request.permit().require(Need.topic(handle.topic(), Action.PUB));
     ServerContext holder = holder(handle);
-    return RemotingErrors.<EndTransactionResponse>future(
-            done ->
-                HeldChanges.endTransaction(
-                    holder, handle.topic(), handle.held(), commit, /* mayWait= */ true, done))
+    return RemotingErrors.<EndTransactionResponse>future(done ->
+            HeldChanges.endTransaction(
+                holder, handle.topic(), handle.held(), commit, /* mayWait= */ true, done))
         .thenApply(ended -> Answer.OK);
   }
 

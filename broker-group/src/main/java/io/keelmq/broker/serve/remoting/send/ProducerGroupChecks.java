@@ -98,10 +98,9 @@ record ProducerGroupChecks(RemotingContext context, ClientDirectory members)
   private List<Connection> producers(String group) {
     return Stream.of(group, group.substring(group.indexOf('%') + 1))
         .distinct()
-        .flatMap(
-            name ->
-                members.localProducers(name).stream()
-                    .filter(producer -> scope(producer).group(name).equals(group)))
+        .flatMap(name ->
+            members.localProducers(name).stream()
+                .filter(producer -> scope(producer).group(name).equals(group)))
         .toList();
   }
 
@@ -176,11 +175,10 @@ record ProducerGroupChecks(RemotingContext context, ClientDirectory members)
         .topic(handle.topic())
         .flatMap(layout -> layout.queuesOf(group).stream().findFirst())
         .map(queue -> HalfAddress.of(handle.topic(), queue, handle.held().id()))
-        .orElseGet(
-            () ->
-                handle.held().group().isEmpty()
-                    ? HalfAddress.inFirstGroup(handle.topic(), handle.held().id())
-                    : new HalfAddress(MessageAddress.PENDING, 0));
+        .orElseGet(() ->
+            handle.held().group().isEmpty()
+                ? HalfAddress.inFirstGroup(handle.topic(), handle.held().id())
+                : new HalfAddress(MessageAddress.PENDING, 0));
   }
 
   /** Each check of a message begins with the next one, because a producer may never decide. */

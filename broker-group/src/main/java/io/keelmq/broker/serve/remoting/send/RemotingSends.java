@@ -48,11 +48,10 @@ public final class RemotingSends {
   /** Serves other brokers, and takes the checks of each broker group. */
   public void addTo(GrpcServers servers) {
     servers.addService(service.bindService());
-    servers.add(
-        group -> {
-          group.checks().setProducerGroups(checks);
-          return List::of;
-        });
+    servers.add(group -> {
+      group.checks().setProducerGroups(checks);
+      return List::of;
+    });
   }
 
   public void close() {

@@ -47,11 +47,10 @@ record ReplyHandler(RemotingContext context, ClientDirectory members, Handler se
     String requester =
         reply
             .property(REQUESTER)
-            .orElseThrow(
-                () ->
-                    new RemotingException(
-                        ResponseCode.ILLEGAL_MESSAGE,
-                        "the reply has no " + REQUESTER + ": create it from its request"));
+            .orElseThrow(() ->
+                new RemotingException(
+                    ResponseCode.ILLEGAL_MESSAGE,
+                    "the reply has no " + REQUESTER + ": create it from its request"));
     StoreHost storeHost = SendFrameHandler.storeHost(context, request.connection());
     Answer sent =
         Answer.OK.withFields(
@@ -66,25 +65,21 @@ record ReplyHandler(RemotingContext context, ClientDirectory members, Handler se
             fields(request, reply, storeHost),
             request.body(),
             timeout(reply))
-        .exceptionallyCompose(
-            failure ->
-                RemotingErrors.of(failure).code() == ResponseCode.CONSUMER_OFFLINE
-                    ? storeForImport(request, failure)
-                    : failedFuture(failure))
-        .handle(
-            (answer, failure) -> {
-              if (failure == null && answer.is(ResponseCode.SUCCESS)) {
-                return sent;
-              }
-              return Answer.of(
-                  ResponseCode.SYSTEM_ERROR,
-                  "the reply did not reach client %.255s: %.255s"
-                      .formatted(
-                          requester,
-                          failure == null
-                              ? answer.remark()
-                              : RemotingErrors.of(failure).getMessage()));
-            });
+        .exceptionallyCompose(failure ->
+            RemotingErrors.of(failure).code() == ResponseCode.CONSUMER_OFFLINE
+                ? storeForImport(request, failure)
+                : failedFuture(failure))
+        .handle((answer, failure) -> {
+          if (failure == null && answer.is(ResponseCode.SUCCESS)) {
+            return sent;
+          }
+          return Answer.of(
+              ResponseCode.SYSTEM_ERROR,
+              "the reply did not reach client %.255s: %.255s"
+                  .formatted(
+                      requester,
+                      failure == null ? answer.remark() : RemotingErrors.of(failure).getMessage()));
+        });
   }
 
   /** Fails with {@code notConnected} unless an import has created its topic. */

@@ -150,40 +150,33 @@ final class SendFrameHandler implements Handler {
       ByteString body = send.message().getBody();
       return inflation
           .inflate(send.compression().get(), body)
-          .thenApply(
-              inflated -> {
-                ByteString plain = inflated.plain();
-                inflated.compressed().ifPresent(sent -> compressed = Map.of(0, sent));
-                var unused = answer.whenComplete((any, failure) -> inflation.release(plain));
-                request.permit().inflated(send.topic(), Math.max(0, plain.size() - body.size()));
-                return send.withPlainBody(plain);
-              });
+          .thenApply(inflated -> {
+            ByteString plain = inflated.plain();
+            inflated.compressed().ifPresent(sent -> compressed = Map.of(0, sent));
+            var _ = answer.whenComplete((any, failure) -> inflation.release(plain));
+            request.permit().inflated(send.topic(), Math.max(0, plain.size() - body.size()));
+            return send.withPlainBody(plain);
+          });
     }
 
     private void store(Send send, TopicLayout layout) {
       int position = topics.position(send, layout);
       SendRun run = SendRun.of(send.first(), send.rest()).with(compressed);
       run.checkMessages()
-          .ifPresent(
-              why -> {
-                throw new RemotingException(ResponseCode.ILLEGAL_MESSAGE, why.message());
-              });
+          .ifPresent(why -> {
+            throw new RemotingException(ResponseCode.ILLEGAL_MESSAGE, why.message());
+          });
       Supplier<CompletableFuture<SendResponse>> asNew = () -> lanes.store(run, layout, position);
       Optional<String> contentId =
           topics.deduplicates(layout) ? send.contentId() : Optional.empty();
-      var unused =
+      var _ =
           contentId
-              .map(
-                  id ->
-                      lanes
-                          .store(run.from(id), layout, position)
-                          .thenCompose(
-                              stored -> withStateOfCopy(send, run.from(id), layout, stored))
-                          .thenCompose(
-                              stored ->
-                                  isOutdatedCopy(send, stored)
-                                      ? asNew.get()
-                                      : completedFuture(stored)))
+              .map(id ->
+                  lanes
+                      .store(run.from(id), layout, position)
+                      .thenCompose(stored -> withStateOfCopy(send, run.from(id), layout, stored))
+                      .thenCompose(stored ->
+                          isOutdatedCopy(send, stored) ? asNew.get() : completedFuture(stored)))
               .orElseGet(asNew)
               .thenApply(stored -> answer.complete(answer(send, stored)))
               .exceptionally(this::fail);
@@ -199,18 +192,15 @@ final class SendFrameHandler implements Handler {
           || holder.isEmpty()) {
         return completedFuture(stored);
       }
-      return RemotingErrors.<SendResponse>future(
-              found ->
-                  Context.ROOT.run(
-                      () -> OwnerSend.locate(holder.get(), run, stored.getQueue(), found)))
+      return RemotingErrors.<SendResponse>future(found ->
+              Context.ROOT.run(() -> OwnerSend.locate(holder.get(), run, stored.getQueue(), found)))
           .thenApply(found -> found.getDuplicate() ? found : stored)
           // That group may have forgotten the id, or be below feature level 6.
-          .exceptionallyCompose(
-              failure ->
-                  RemotingErrors.of(failure).code() == ResponseCode.NOT_AVAILABLE
-                          && RemotingErrors.codeOf(failure) != Code.QUEUE_MOVED
-                      ? CompletableFuture.failedFuture(failure)
-                      : completedFuture(stored));
+          .exceptionallyCompose(failure ->
+              RemotingErrors.of(failure).code() == ResponseCode.NOT_AVAILABLE
+                      && RemotingErrors.codeOf(failure) != Code.QUEUE_MOVED
+                  ? CompletableFuture.failedFuture(failure)
+                  : completedFuture(stored));
     }
 
     /**

@@ -45,7 +45,7 @@ final class SendOrder {
     if (passed.isDone()) {
       return false;
     }
-    var unused = passed.whenCompleteAsync((result, failure) -> resume(lane), loop);
+    var _ = passed.whenCompleteAsync((result, failure) -> resume(lane), loop);
     return true;
   }
 

@@ -65,14 +65,13 @@ record SendTopics(RemotingContext context, Origins origins) {
     }
     return context
         .topic(name)
-        .exceptionallyCompose(
-            failure ->
-                // Without a replica of the first group, only its leader knows whether it is
-                // missing.
-                RemotingErrors.of(failure).code() == ResponseCode.NO_TOPIC
-                        || !context.hosts(context.first())
-                    ? create(request, name)
-                    : failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            // Without a replica of the first group, only its leader knows whether it is
+            // missing.
+            RemotingErrors.of(failure).code() == ResponseCode.NO_TOPIC
+                    || !context.hosts(context.first())
+                ? create(request, name)
+                : failedFuture(failure));
   }
 
   boolean deduplicates(TopicLayout layout) {
@@ -132,25 +131,22 @@ record SendTopics(RemotingContext context, Origins origins) {
             .build();
     ServerContext first = context.first();
     Origin origin = origins.next();
-    return RemotingErrors.<Topic>future(
-            created ->
-                LeaderCall.start(
-                    first,
-                    AdminGrpc.getCreateTopicMethod(),
-                    CreateTopicRequest.newBuilder().setOrigin(origin).setTopic(topic).build(),
-                    AdminChanges.propose(
-                        first, Optional.of(origin), command(topic), SendTopics::created),
-                    created))
-        .thenApply(
-            created -> {
-              request.permit().changed("created topic " + name);
-              return inFirstGroup(name, created.getType(), created.getQueues());
-            })
-        .exceptionallyCompose(
-            failure ->
-                RemotingErrors.codeOf(failure) == Code.TOPIC_EXISTS
-                    ? context.topic(name)
-                    : failedFuture(failure));
+    return RemotingErrors.<Topic>future(created ->
+            LeaderCall.start(
+                first,
+                AdminGrpc.getCreateTopicMethod(),
+                CreateTopicRequest.newBuilder().setOrigin(origin).setTopic(topic).build(),
+                AdminChanges.propose(
+                    first, Optional.of(origin), command(topic), SendTopics::created),
+                created))
+        .thenApply(created -> {
+          request.permit().changed("created topic " + name);
+          return inFirstGroup(name, created.getType(), created.getQueues());
+        })
+        .exceptionallyCompose(failure ->
+            RemotingErrors.codeOf(failure) == Code.TOPIC_EXISTS
+                ? context.topic(name)
+                : failedFuture(failure));
   }
 
   private static LogCommand command(Topic topic) {

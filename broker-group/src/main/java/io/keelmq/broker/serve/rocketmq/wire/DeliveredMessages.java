@@ -87,11 +87,10 @@ public record DeliveredMessages(
     state.runs(topic.id(), queue, offset, 1).stream()
         .findFirst()
         .flatMap(StateRecords.StoredRun::source)
-        .ifPresent(
-            source ->
-                system.setDeadLetterQueue(
-                    DeadLetterQueue.newBuilder()
-                        .setTopic(state.topic(source.topicId()).map(Topic::name).orElse(""))
-                        .setMessageId(system.getMessageId())));
+        .ifPresent(source ->
+            system.setDeadLetterQueue(
+                DeadLetterQueue.newBuilder()
+                    .setTopic(state.topic(source.topicId()).map(Topic::name).orElse(""))
+                    .setMessageId(system.getMessageId())));
   }
 }

@@ -49,11 +49,10 @@ public record HeldHandle(HeldName held, String messageId) {
         ? ofFirst
         : read(Character.toLowerCase(kind), handle)
             .filter(content -> content.text().indexOf(AFTER_GROUP) > 0)
-            .map(
-                content -> {
-                  int end = content.text().indexOf(AFTER_GROUP);
-                  return of(content.text().substring(0, end), content, end + 1);
-                });
+            .map(content -> {
+              int end = content.text().indexOf(AFTER_GROUP);
+              return of(content.text().substring(0, end), content, end + 1);
+            });
   }
 
   private static HeldHandle of(String group, Handles.Content content, int messageIdAt) {
@@ -63,10 +62,9 @@ public record HeldHandle(HeldName held, String messageId) {
 
   private static Optional<Handles.Content> read(char kind, String handle) {
     return Handles.read(kind, 2, handle)
-        .filter(
-            content ->
-                content.numbers().get(0) >= 0
-                    && content.numbers().get(1) >= 0
-                    && content.numbers().get(1) <= Integer.MAX_VALUE);
+        .filter(content ->
+            content.numbers().get(0) >= 0
+                && content.numbers().get(1) >= 0
+                && content.numbers().get(1) <= Integer.MAX_VALUE);
   }
 }

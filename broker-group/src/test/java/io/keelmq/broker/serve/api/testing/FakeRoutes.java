@@ -50,19 +50,18 @@ final class FakeRoutes implements KnownRoutes {
     placed.group().state().topics().forEach(topic -> route.addTopics(ReplyMapper.route(topic)));
     placed
         .addresses()
-        .forEach(
-            (node, address) -> {
-              Leadership seen = placed.group().leadership(node);
-              route
-                  .setTerm(seen.term())
-                  .setLeaderNode(seen.leaderNode().orElse(""))
-                  .addReplicas(
-                      ReplicaRoute.newBuilder()
-                          .setNode("n" + node)
-                          .setRole(ReplicaRoles.of(seen.role()))
-                          .setClientAddress(address)
-                          .setReady(true));
-            });
+        .forEach((node, address) -> {
+          Leadership seen = placed.group().leadership(node);
+          route
+              .setTerm(seen.term())
+              .setLeaderNode(seen.leaderNode().orElse(""))
+              .addReplicas(
+                  ReplicaRoute.newBuilder()
+                      .setNode("n" + node)
+                      .setRole(ReplicaRoles.of(seen.role()))
+                      .setClientAddress(address)
+                      .setReady(true));
+        });
     return route.build();
   }
 

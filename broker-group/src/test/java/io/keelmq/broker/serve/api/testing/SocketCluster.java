@@ -88,11 +88,10 @@ public final class SocketCluster extends ServingCluster {
         world,
         nodes,
         task ->
-            worldThread.execute(
-                () -> {
-                  task.run();
-                  world.settle();
-                }),
+            worldThread.execute(() -> {
+              task.run();
+              world.settle();
+            }),
         LevelRange.SERVED);
     this.worldThread = worldThread;
   }

@@ -441,14 +441,13 @@ class HandOversTest {
 
     void heartbeat() {
       var subscriptions = new ArrayList<RemotingJson>();
-      filters.forEach(
-          (topic, filter) ->
-              subscriptions.add(
-                  new RemotingJson()
-                      .put("topic", topic)
-                      .put("subString", filter)
-                      .put("expressionType", type(topic))
-                      .put("subVersion", version)));
+      filters.forEach((topic, filter) ->
+          subscriptions.add(
+              new RemotingJson()
+                  .put("topic", topic)
+                  .put("subString", filter)
+                  .put("expressionType", type(topic))
+                  .put("subVersion", version)));
       RemotingJson consumer =
           new RemotingJson()
               .put("groupName", "g")

@@ -101,6 +101,10 @@ class IdleConsumersTest {
 
   @Test
   void anUnchangedCommitRepairsALostOffset() {
+    assertCommitRepairsLostOffset();
+  }
+
+  private void assertCommitRepairsLostOffset() {
     cluster.group.apply(TestCommands.deleteConsumerGroup("g"));
 
     commit();
@@ -116,7 +120,7 @@ class IdleConsumersTest {
     socket.ask(RequestCode.PULL, waiting, Duration.ofSeconds(30), answer -> {});
     commit();
 
-    anUnchangedCommitRepairsALostOffset();
+    assertCommitRepairsLostOffset();
   }
 
   @Test
@@ -598,11 +602,10 @@ class IdleConsumersTest {
       socket = own;
     }
 
-    socket.inOneRead(
-        () -> {
-          socket.tell(first, fieldsAt(2));
-          socket.ask(RequestCode.SET_OFFSET, fieldsAt(1), Duration.ofSeconds(30), answer -> {});
-        });
+    socket.inOneRead(() -> {
+      socket.tell(first, fieldsAt(2));
+      socket.ask(RequestCode.SET_OFFSET, fieldsAt(1), Duration.ofSeconds(30), answer -> {});
+    });
     cluster.advance(Duration.ofSeconds(3));
 
     assertEquals(1, committed());

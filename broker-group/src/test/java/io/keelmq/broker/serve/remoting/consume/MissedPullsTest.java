@@ -113,12 +113,11 @@ class MissedPullsTest {
   private void sendToNames(String... names) {
     List<Message> messages =
         Stream.of(names)
-            .map(
-                name ->
-                    Message.newBuilder()
-                        .setMessageGroup(name)
-                        .setBody(ByteString.copyFromUtf8("<" + name + ">"))
-                        .build())
+            .map(name ->
+                Message.newBuilder()
+                    .setMessageGroup(name)
+                    .setBody(ByteString.copyFromUtf8("<" + name + ">"))
+                    .build())
             .toList();
     producer.publish(++sequence, ApiCluster.run(topic, 0, messages));
     producer.receipt();

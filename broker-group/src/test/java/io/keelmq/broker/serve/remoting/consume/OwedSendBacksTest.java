@@ -21,11 +21,10 @@ class OwedSendBacksTest {
   private CompletableFuture<Void> leader =
       CompletableFuture.failedFuture(new IllegalStateException("no leader"));
   private final OwedSendBacks owed =
-      new OwedSendBacks(
-          (group, topic, commits) -> {
-            commits.forEach(commit -> committed.put(commit.getQueue(), commit.getOffset()));
-            return CompletableFuture.completedFuture(null);
-          });
+      new OwedSendBacks((group, topic, commits) -> {
+        commits.forEach(commit -> committed.put(commit.getQueue(), commit.getOffset()));
+        return CompletableFuture.completedFuture(null);
+      });
 
   @Test
   void aCommitPassesAFailedSendBackOnlyAfterItsRepeat() {
@@ -86,7 +85,7 @@ class OwedSendBacksTest {
   }
 
   private void sendBack(long offset) {
-    var unused =
+    var _ =
         owed.attempt(
             "g",
             MessageAddress.of("t", 0, offset),
@@ -94,6 +93,6 @@ class OwedSendBacksTest {
   }
 
   private void commit(int queue, long offset) {
-    var unused = owed.commit("g", "t", List.of(TestCommands.commit(queue, offset, 0)));
+    var _ = owed.commit("g", "t", List.of(TestCommands.commit(queue, offset, 0)));
   }
 }

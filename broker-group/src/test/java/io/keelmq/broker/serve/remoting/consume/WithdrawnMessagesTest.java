@@ -98,7 +98,7 @@ class WithdrawnMessagesTest {
   private void park(long offset) {
     var request =
         WithdrawMessageRequest.newBuilder().setConsumerGroup("g").setTopic("t").setPark(true);
-    var unused = cluster.admin(2).withdrawMessage(request.setOffset(offset).build());
+    var _ = cluster.admin(2).withdrawMessage(request.setOffset(offset).build());
     cluster.advance(Duration.ofSeconds(1));
   }
 

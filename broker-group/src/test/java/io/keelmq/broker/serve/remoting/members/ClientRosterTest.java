@@ -61,7 +61,7 @@ class ClientRosterTest {
   void flushesAfterTheReportAndJoinsTheChangesThatCameMeanwhile() {
     cluster.network = new CompletableFuture<>();
     for (String id : List.of("a", "b", "c")) {
-      var unused = new Peer(cluster.one, id, "127.0.0.1").heartbeat();
+      var _ = new Peer(cluster.one, id, "127.0.0.1").heartbeat();
     }
     CompletableFuture<List<String>> seen =
         cluster.one.reporter.flush().thenApply(done -> cluster.members());
@@ -413,7 +413,7 @@ class ClientRosterTest {
     ClientRequests requests = cluster.one.requests;
 
     requests.sendToGroup(GROUP, RequestCode.OFFSETS_RESET, Map.of(), ByteString.EMPTY).join();
-    var unused =
+    var _ =
         requests.ask(
             GROUP,
             "a",

@@ -161,13 +161,12 @@ final class FakeBrokers {
     CompletableFuture<Answer> heartbeat() {
       var subscriptions = new ArrayList<RemotingJson>();
       subscriptions.add(new RemotingJson().put("topic", "%RETRY%" + GROUP).put("subVersion", 1));
-      filters.forEach(
-          (topic, tags) ->
-              subscriptions.add(
-                  new RemotingJson()
-                      .put("topic", topic)
-                      .put("subString", tags)
-                      .put("subVersion", version)));
+      filters.forEach((topic, tags) ->
+          subscriptions.add(
+              new RemotingJson()
+                  .put("topic", topic)
+                  .put("subString", tags)
+                  .put("subVersion", version)));
       RemotingJson consumer =
           new RemotingJson()
               .put("groupName", group)

@@ -180,17 +180,12 @@ class TrapsTest {
   private void act() {
     offset++;
     beating.forEach(Peer::beat);
-    owners.forEach(
-        (queue, peer) -> {
-          QueueUse queues = peer.session().queues;
-          queues.pulled(GROUP, "orders", queue, offset, cluster.nanos);
-          queues.committed(
-              GROUP,
-              "orders",
-              queue,
-              queue == 1 ? Math.min(offset, heldAt) : offset,
-              cluster.nanos);
-        });
+    owners.forEach((queue, peer) -> {
+      QueueUse queues = peer.session().queues;
+      queues.pulled(GROUP, "orders", queue, offset, cluster.nanos);
+      queues.committed(
+          GROUP, "orders", queue, queue == 1 ? Math.min(offset, heldAt) : offset, cluster.nanos);
+    });
   }
 
   private void expectNone(int seconds) {
@@ -208,10 +203,9 @@ class TrapsTest {
 
   private List<String> problems() {
     return cluster.traps.problems().stream()
-        .map(
-            its ->
-                "%s %s %d: %s"
-                    .formatted(its.getCause(), its.getTopic(), its.getCount(), its.getDetail()))
+        .map(its ->
+            "%s %s %d: %s"
+                .formatted(its.getCause(), its.getTopic(), its.getCount(), its.getDetail()))
         .toList();
   }
 }

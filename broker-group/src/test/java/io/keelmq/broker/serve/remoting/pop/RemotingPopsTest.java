@@ -265,12 +265,11 @@ class RemotingPopsTest {
     MessagingServiceGrpc.newBlockingStub(brokers.channel(2))
         .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
         .receiveMessage(request.build())
-        .forEachRemaining(
-            frame -> {
-              if (frame.hasMessage()) {
-                attempts.add(frame.getMessage().getSystemProperties().getDeliveryAttempt());
-              }
-            });
+        .forEachRemaining(frame -> {
+          if (frame.hasMessage()) {
+            attempts.add(frame.getMessage().getSystemProperties().getDeliveryAttempt());
+          }
+        });
 
     assertEquals(List.of(2), attempts);
     pass(10_000);
@@ -535,21 +534,21 @@ class RemotingPopsTest {
     Popper(int node) {
       client = cluster.connect(node);
       client.asJava5();
-      client.onRequest(
-          request -> {
-            if (request.code() == RequestCode.GET_RUNNING_INFO.number()) {
-              questions++;
-              String info = "{\"properties\":{\"maxReconsumeTimes\":\"" + limit + "\"}}";
-              client.answer(request, 0, Map.of(), info.getBytes(UTF_8));
-            }
-          });
+      client.onRequest(request -> {
+        if (request.code() == RequestCode.GET_RUNNING_INFO.number()) {
+          questions++;
+          String info = "{\"properties\":{\"maxReconsumeTimes\":\"" + limit + "\"}}";
+          client.answer(request, 0, Map.of(), info.getBytes(UTF_8));
+        }
+      });
     }
 
     Popper joined(String id) {
       String heartbeat =
           """
           {"clientID":"%s","consumerDataSet":[{"groupName":"g","consumeType":"CONSUME_PASSIVELY",
-          "subscriptionDataSet":[{"topic":"t","subString":"*"}]}]}"""
+          "subscriptionDataSet":[{"topic":"t","subString":"*"}]}]}\
+          """
               .formatted(id);
       assertEquals(0, client.call(RequestCode.HEARTBEAT.number(), Map.of(), heartbeat).code());
       return this;

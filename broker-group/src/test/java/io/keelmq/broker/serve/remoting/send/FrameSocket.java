@@ -107,12 +107,11 @@ public final class FrameSocket extends Socket {
       }
       service
           .serve(this, frame)
-          .thenAccept(
-              answer -> {
-                if (frame.kind() == Frame.Kind.REQUEST && !answer.equals(Answer.SILENCE)) {
-                  send(Frame.Kind.RESPONSE, frame.number(), answer);
-                }
-              });
+          .thenAccept(answer -> {
+            if (frame.kind() == Frame.Kind.REQUEST && !answer.equals(Answer.SILENCE)) {
+              send(Frame.Kind.RESPONSE, frame.number(), answer);
+            }
+          });
     }
 
     @Override

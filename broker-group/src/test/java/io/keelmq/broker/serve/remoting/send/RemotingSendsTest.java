@@ -499,13 +499,12 @@ class RemotingSendsTest {
             .setBatchSize(32)
             .setInvisibleDuration(com.google.protobuf.Duration.newBuilder().setSeconds(30))
             .setLongPollingTimeout(com.google.protobuf.Duration.newBuilder().setSeconds(20));
-    CLUSTER.brokers.runUntil(
-        () -> {
-          Streams.stream(CLUSTER.sdk().receiveMessage(poll.build()))
-              .filter(ReceiveMessageResponse::hasMessage)
-              .forEach(answer -> read.add(summary(answer)));
-          return read.size() >= 5;
-        });
+    CLUSTER.brokers.runUntil(() -> {
+      Streams.stream(CLUSTER.sdk().receiveMessage(poll.build()))
+          .filter(ReceiveMessageResponse::hasMessage)
+          .forEach(answer -> read.add(summary(answer)));
+      return read.size() >= 5;
+    });
 
     assertEquals(
         List.of(
@@ -980,10 +979,8 @@ class RemotingSendsTest {
   /** Sends small and large messages to a follower, without waiting for the answers. */
   private List<Integer> burst(int firstId, int count) {
     return IntStream.range(firstId, firstId + count)
-        .mapToObj(
-            id ->
-                atFollower.send(
-                    SEND, fields("UNIQ_KEY=" + id), new byte[id % 3 == 0 ? 12_000 : 50]))
+        .mapToObj(id ->
+            atFollower.send(SEND, fields("UNIQ_KEY=" + id), new byte[id % 3 == 0 ? 12_000 : 50]))
         .toList();
   }
 

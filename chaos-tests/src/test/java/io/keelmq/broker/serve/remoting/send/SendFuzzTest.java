@@ -37,22 +37,18 @@ class SendFuzzTest {
   void translatesOrRefusesProperties() {
     Fuzz.of(PROPERTIES, "DELAY\0013", "TIMER_DELIVER_MS\0012000")
         .refusing(RemotingException.class)
-        .text(
-            text -> {
-              SentMessage message = SentMessage.of(0, text, ByteString.EMPTY);
-              assertEquals(
-                  message.properties(),
-                  MessageProperties.parse(MessageProperties.format(message.properties())));
-              return message
-                  .toRecord()
-                  .setDueMillis(
-                      Delays.dueMillis(
-                          message,
-                          1_000,
-                          RemotingOptions.DEFAULTS.delayLevels(),
-                          Duration.ofDays(1)))
-                  .build();
-            });
+        .text(text -> {
+          SentMessage message = SentMessage.of(0, text, ByteString.EMPTY);
+          assertEquals(
+              message.properties(),
+              MessageProperties.parse(MessageProperties.format(message.properties())));
+          return message
+              .toRecord()
+              .setDueMillis(
+                  Delays.dueMillis(
+                      message, 1_000, RemotingOptions.DEFAULTS.delayLevels(), Duration.ofDays(1)))
+              .build();
+        });
   }
 
   @Test

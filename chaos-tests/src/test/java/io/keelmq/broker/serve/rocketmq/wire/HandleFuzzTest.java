@@ -44,12 +44,11 @@ class HandleFuzzTest {
   @Test
   void acceptsOneTextForAPendingMessage() {
     Fuzz.of("123-45", "123-45@g1")
-        .text(
-            text -> {
-              Optional<HeldName> name = HeldName.parse(text);
-              name.ifPresent(found -> assertEquals(text, found.toString()));
-              return name;
-            });
+        .text(text -> {
+          Optional<HeldName> name = HeldName.parse(text);
+          name.ifPresent(found -> assertEquals(text, found.toString()));
+          return name;
+        });
   }
 
   /** Damages the text, then the bytes that it encodes. */

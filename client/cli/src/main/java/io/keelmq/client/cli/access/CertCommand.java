@@ -119,15 +119,13 @@ public final class CertCommand extends ParentCommand {
       hosts.stream()
           .filter(host -> !HOST.matcher(host).matches())
           .findAny()
-          .ifPresent(
-              host -> {
-                throw CliError.usage("--hosts " + host + ": expected a host name or an IP address");
-              });
+          .ifPresent(host -> {
+            throw CliError.usage("--hosts " + host + ": expected a host name or an IP address");
+          });
       if (taken.stream()
-          .anyMatch(
-              name ->
-                  Files.exists(folder.resolve(name + ".crt"))
-                      || Files.exists(folder.resolve(name + ".key")))) {
+          .anyMatch(name ->
+              Files.exists(folder.resolve(name + ".crt"))
+                  || Files.exists(folder.resolve(name + ".key")))) {
         throw CliError.precondition(folder + " has certificates already: name another folder");
       }
     }

@@ -225,14 +225,13 @@ public final class UserCommand extends ParentCommand {
               .collect(Collectors.toSet());
       List<Credentials> missing =
           users.stream().filter(user -> !known.contains(user.accessKey())).toList();
-      missing.forEach(
-          user ->
-              admin()
-                  .changeAccess(
-                      change()
-                          .setCreateUser(
-                              AlterUser.newBuilder().setName(user.accessKey()).setSuperUser(true))
-                          .setSecret(user.secret())));
+      missing.forEach(user ->
+          admin()
+              .changeAccess(
+                  change()
+                      .setCreateUser(
+                          AlterUser.newBuilder().setName(user.accessKey()).setSuperUser(true))
+                      .setSecret(user.secret())));
       int skipped = users.size() - missing.size();
       printResult(
           new Json().put("imported", missing.size()).put("skipped", skipped),

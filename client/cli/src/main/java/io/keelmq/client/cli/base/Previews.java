@@ -134,10 +134,9 @@ public record Previews(Session cluster) {
         all,
         () -> {
           if (cluster.topology().status().groups().stream()
-              .noneMatch(
-                  group ->
-                      group.route().getBrokerGroup().equals(brokerGroup)
-                          && !group.members().isEmpty())) {
+              .noneMatch(group ->
+                  group.route().getBrokerGroup().equals(brokerGroup)
+                      && !group.members().isEmpty())) {
             return Optional.of(all + " (it does not answer, so they are not counted)");
           }
           long stored = 0;

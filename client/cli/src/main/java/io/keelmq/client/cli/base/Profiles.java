@@ -120,22 +120,18 @@ public final class Profiles {
           "\"%s\" is not a profile name: use 1 to 64 letters, digits, _ and -".formatted(name));
     }
     var lines = new ArrayList<>(lines());
-    values.forEach(
-        (key, value) -> {
-          if (value.chars().anyMatch(Character::isISOControl)) {
-            throw CliError.usage("--" + key.word() + " has a control character: leave it out");
-          }
-          lines.removeIf(
-              line -> {
-                Matcher parts = LINE.matcher(line);
-                return parts.matches()
-                    && parts.group(1).equals(name)
-                    && parts.group(2).equals(key.word());
-              });
-          if (!value.isEmpty()) {
-            lines.add(name + "." + key.word() + "=" + value);
-          }
-        });
+    values.forEach((key, value) -> {
+      if (value.chars().anyMatch(Character::isISOControl)) {
+        throw CliError.usage("--" + key.word() + " has a control character: leave it out");
+      }
+      lines.removeIf(line -> {
+        Matcher parts = LINE.matcher(line);
+        return parts.matches() && parts.group(1).equals(name) && parts.group(2).equals(key.word());
+      });
+      if (!value.isEmpty()) {
+        lines.add(name + "." + key.word() + "=" + value);
+      }
+    });
     write(lines);
   }
 

@@ -42,7 +42,7 @@ public final class ProgressLine implements AutoCloseable {
     var line = new ProgressLine(console, text);
     if (wanted && console.errIsTerminal()) {
       line.show();
-      var unused =
+      var _ =
           line.timer.scheduleWithFixedDelay(
               line::show, EVERY_MILLIS, EVERY_MILLIS, TimeUnit.MILLISECONDS);
     }

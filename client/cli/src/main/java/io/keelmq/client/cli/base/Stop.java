@@ -42,7 +42,7 @@ public final class Stop {
       return;
     }
     try {
-      var unused = finished.await(patience.toNanos(), TimeUnit.NANOSECONDS);
+      var _ = finished.await(patience.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

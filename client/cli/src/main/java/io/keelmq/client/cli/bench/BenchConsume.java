@@ -78,11 +78,10 @@ final class BenchConsume extends SendingCommand {
             .topic(scope.topic)
             .maxInFlight(inFlight)
             .concurrency(threads)
-            .listener(
-                message -> {
-                  tally.take(message);
-                  return Verdict.ACK;
-                });
+            .listener(message -> {
+              tally.take(message);
+              return Verdict.ACK;
+            });
     var listening = new ArrayList<Consumer>();
     ServerCost before = readings.get();
     long began = System.nanoTime();

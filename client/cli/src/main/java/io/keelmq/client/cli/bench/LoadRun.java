@@ -150,11 +150,10 @@ public final class LoadRun implements AutoCloseable {
       Sink sink = sinks.get(i);
       int number = i;
       var thread = Daemons.thread(() -> produce(sink, number), "keelmq-bench-" + i);
-      thread.setUncaughtExceptionHandler(
-          (ended, failure) -> {
-            troubles.add(ended.getName() + " ended with " + failure);
-            firstFailure.compareAndSet(null, failure);
-          });
+      thread.setUncaughtExceptionHandler((ended, failure) -> {
+        troubles.add(ended.getName() + " ended with " + failure);
+        firstFailure.compareAndSet(null, failure);
+      });
       threads.add(thread);
       thread.start();
     }
@@ -279,7 +278,7 @@ public final class LoadRun implements AutoCloseable {
       settled(since, counts, e);
       return;
     }
-    var unused = receipt.whenComplete((stored, failure) -> settled(since, counts, failure));
+    var _ = receipt.whenComplete((stored, failure) -> settled(since, counts, failure));
   }
 
   private void settled(long since, boolean counts, Throwable failure) {

@@ -46,9 +46,8 @@ record ServerCost(TreeMap<String, Counters> brokers) {
     var probe = new NetworkProbe(cluster.admin().withTimeout(TIMEOUT), clock);
     return () -> {
       var counters = new TreeMap<String, Counters>();
-      brokers.forEach(
-          (address, broker) ->
-              probe.pageOf(broker).ifPresent(page -> counters.put(address, parse(page))));
+      brokers.forEach((address, broker) ->
+          probe.pageOf(broker).ifPresent(page -> counters.put(address, parse(page))));
       return new ServerCost(counters);
     };
   }

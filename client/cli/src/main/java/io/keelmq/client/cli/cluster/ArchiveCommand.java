@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
     subcommands = {ArchiveCommand.ListAll.class, ArchiveCommand.Verify.class})
 public final class ArchiveCommand extends ParentCommand {
 
-  private abstract static class OfGroups extends CliCommand {
+  abstract static class OfGroups extends CliCommand {
     @Option(
         names = "--group",
         paramLabel = "GROUP",
@@ -74,11 +74,10 @@ public final class ArchiveCommand extends ParentCommand {
           .filter(status -> status.getBrokerGroup().equals(group) && status.getReady())
           .filter(status -> node.isEmpty() || status.getNode().equals(node))
           .max(Comparator.comparing(status -> status.getRole() == ReplicaRole.LEADER))
-          .orElseThrow(
-              () ->
-                  CliError.noLeader(
-                      "no replica%s of group %s is ready: see `keelmq doctor`"
-                          .formatted(node.isEmpty() ? "" : " " + node, group)));
+          .orElseThrow(() ->
+              CliError.noLeader(
+                  "no replica%s of group %s is ready: see `keelmq doctor`"
+                      .formatted(node.isEmpty() ? "" : " " + node, group)));
     }
   }
 

@@ -219,14 +219,13 @@ public final class BackupCommand extends ParentCommand {
           running.stream()
               .filter(each -> each.route().getBrokerGroup().equals(name))
               .findFirst()
-              .orElseThrow(
-                  () ->
-                      brokerGroup.isEmpty()
-                          ? notReady("group " + name)
-                          : CliError.usage(
-                              "there is no broker group "
-                                  + name
-                                  + ": `keelmq cluster status` lists the groups"));
+              .orElseThrow(() ->
+                  brokerGroup.isEmpty()
+                      ? notReady("group " + name)
+                      : CliError.usage(
+                          "there is no broker group "
+                              + name
+                              + ": `keelmq cluster status` lists the groups"));
       return choose(group)
           .orElseThrow(() -> notReady(running.size() == 1 ? "the group" : "group " + name))
           .route()

@@ -95,12 +95,9 @@ final class BalanceCommand extends CliCommand {
       ClusterStatus status = cluster.topology().status();
       return status.groups().stream()
           .filter(group -> RouteTable.isInitialized(group.route()))
-          .map(
-              group ->
-                  BrokerGroupLeadership.of(
-                      group.route().getBrokerGroup(),
-                      group.members(),
-                      member -> status(group, member)))
+          .map(group ->
+              BrokerGroupLeadership.of(
+                  group.route().getBrokerGroup(), group.members(), member -> status(group, member)))
           .toList();
     }
 

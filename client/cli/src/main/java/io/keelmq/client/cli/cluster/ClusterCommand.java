@@ -139,9 +139,8 @@ public final class ClusterCommand extends ParentCommand {
                   .formatted(plan.getBrokerGroup(), plan.getClusterId(), what));
       var table = new Table("NODE", "RAFT", "INCARNATION");
       plan.getMembersList()
-          .forEach(
-              member ->
-                  table.row(member.getNode(), member.getRaftAddress(), member.getIncarnation()));
+          .forEach(member ->
+              table.row(member.getNode(), member.getRaftAddress(), member.getIncarnation()));
       table.print(out());
     }
   }

@@ -75,12 +75,11 @@ final class StandbyCommand extends CliCommand {
   private static void add(Session cluster, String group, GroupReplica standby, Duration wait) {
     boolean hasJoined =
         cluster.topology().members(group).stream()
-            .anyMatch(
-                member ->
-                    member.getNode().equals(standby.getNode())
-                        && member.getRaftAddress().equals(standby.getRaftAddress())
-                        && member.getStaysLearner()
-                        && member.getStage() != MemberStage.ANNOUNCED);
+            .anyMatch(member ->
+                member.getNode().equals(standby.getNode())
+                    && member.getRaftAddress().equals(standby.getRaftAddress())
+                    && member.getStaysLearner()
+                    && member.getStage() != MemberStage.ANNOUNCED);
     if (!hasJoined) {
       cluster
           .topology()

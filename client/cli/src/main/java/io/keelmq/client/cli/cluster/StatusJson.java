@@ -76,17 +76,16 @@ final class StatusJson {
 
   private static Json withArchive(GroupState group) {
     return ArchiveExamination.archiveOf(group)
-        .map(
-            archive ->
-                new Json()
-                    .put("url", archive.getUrl())
-                    .put("objects", archive.getObjects())
-                    .put("bytes", archive.getStoredBytes())
-                    .put("body_bytes", archive.getBodyBytes())
-                    .put("retired_bytes", archive.getRetiredBytes())
-                    .put("lag_bytes", archive.getLagBytes())
-                    .put("lag_seconds", archive.getLagMillis() / 1e3)
-                    .putObjects("findings", ArchiveExamination.of(group), DoctorCommand::json))
+        .map(archive ->
+            new Json()
+                .put("url", archive.getUrl())
+                .put("objects", archive.getObjects())
+                .put("bytes", archive.getStoredBytes())
+                .put("body_bytes", archive.getBodyBytes())
+                .put("retired_bytes", archive.getRetiredBytes())
+                .put("lag_bytes", archive.getLagBytes())
+                .put("lag_seconds", archive.getLagMillis() / 1e3)
+                .putObjects("findings", ArchiveExamination.of(group), DoctorCommand::json))
         .map(archive -> new Json().put("archive", archive))
         .orElseGet(Json::new);
   }

@@ -143,13 +143,12 @@ final class StatusTables {
 
   private static Table brokers(Map<String, List<ReplicaState>> brokers) {
     var table = new Table("NODE", "LEADS", "READY", "VERSION");
-    brokers.forEach(
-        (node, replicas) ->
-            table.row(
-                node,
-                replicas.stream().map(ClusterCommand::role).filter("leader"::equals).count(),
-                ready(replicas) + "/" + replicas.size(),
-                orDash(replicas.get(0).route().getSoftwareVersion())));
+    brokers.forEach((node, replicas) ->
+        table.row(
+            node,
+            replicas.stream().map(ClusterCommand::role).filter("leader"::equals).count(),
+            ready(replicas) + "/" + replicas.size(),
+            orDash(replicas.get(0).route().getSoftwareVersion())));
     return table;
   }
 
@@ -160,15 +159,14 @@ final class StatusTables {
     var table = new Table("ARCHIVE_OF", "OBJECTS", "SIZE", "MESSAGES_SIZE", "DUE", "LAG");
     for (GroupState group : groups) {
       ArchiveExamination.archiveOf(group)
-          .ifPresent(
-              archive ->
-                  table.row(
-                      group.route().getBrokerGroup(),
-                      archive.getObjects(),
-                      Sizes.text(archive.getStoredBytes()),
-                      Sizes.text(archive.getBodyBytes()),
-                      Sizes.text(archive.getLagBytes()),
-                      Durations.text(Duration.ofMillis(archive.getLagMillis()))));
+          .ifPresent(archive ->
+              table.row(
+                  group.route().getBrokerGroup(),
+                  archive.getObjects(),
+                  Sizes.text(archive.getStoredBytes()),
+                  Sizes.text(archive.getBodyBytes()),
+                  Sizes.text(archive.getLagBytes()),
+                  Durations.text(Duration.ofMillis(archive.getLagMillis()))));
     }
     out.line("");
     table.print(out);
@@ -190,13 +188,12 @@ final class StatusTables {
     if (!affected.isEmpty()) {
       out.line("");
     }
-    affected.forEach(
-        (problem, names) ->
-            printText(
-                "%s (%s)"
-                    .formatted(
-                        problem,
-                        names.size() == groups.size() ? "all groups" : String.join(", ", names))));
+    affected.forEach((problem, names) ->
+        printText(
+            "%s (%s)"
+                .formatted(
+                    problem,
+                    names.size() == groups.size() ? "all groups" : String.join(", ", names))));
   }
 
   /**

@@ -76,10 +76,9 @@ final class SwitchCommand extends CliCommand {
               .findFirst()
               .orElseThrow(() -> refused("group %s has no leader that answers".formatted(group)));
       obstacle(state)
-          .ifPresent(
-              why -> {
-                throw refused("group %s %s".formatted(group, why));
-              });
+          .ifPresent(why -> {
+            throw refused("group %s %s".formatted(group, why));
+          });
     }
   }
 

@@ -83,23 +83,22 @@ public final class DlqCommand extends ParentCommand {
                 .map(TopicDescription::getQueuesList)
                 .orElse(List.of());
         ifTopicExists(cluster(), group, reading::open)
-            .ifPresent(
-                source ->
-                    read(
-                        this,
-                        source,
-                        message -> {
-                          if (!isFinished(queues, message)) {
-                            writer.write(
-                                message,
-                                source(message),
-                                attempts(message),
-                                reason(message),
-                                error(message));
-                            printed++;
-                          }
-                          return printed < max;
-                        }));
+            .ifPresent(source ->
+                read(
+                    this,
+                    source,
+                    message -> {
+                      if (!isFinished(queues, message)) {
+                        writer.write(
+                            message,
+                            source(message),
+                            attempts(message),
+                            reason(message),
+                            error(message));
+                        printed++;
+                      }
+                      return printed < max;
+                    }));
       } catch (Output.ReaderGone e) {
         // A reader such as `head -1` has closed the pipe, which is not an error.
       }
@@ -239,10 +238,9 @@ public final class DlqCommand extends ParentCommand {
     private static CliError noSuchQueue(Selection retained, String problem) {
       String queues =
           retained.ranges().stream()
-              .map(
-                  range ->
-                      "%d (offsets %d..%d)"
-                          .formatted(range.queue(), range.fromOffset(), range.toOffset() - 1))
+              .map(range ->
+                  "%d (offsets %d..%d)"
+                      .formatted(range.queue(), range.fromOffset(), range.toOffset() - 1))
               .collect(Collectors.joining(", "));
       return new CliError(
           ExitCodes.NOT_FOUND,
@@ -378,10 +376,9 @@ public final class DlqCommand extends ParentCommand {
     return queues.stream()
         .filter(queue -> queue.getQueue() == letter.queue())
         .flatMap(queue -> queue.getFinishedList().stream())
-        .anyMatch(
-            range ->
-                letter.offset() >= range.getFirst()
-                    && letter.offset() < range.getFirst() + range.getCount());
+        .anyMatch(range ->
+            letter.offset() >= range.getFirst()
+                && letter.offset() < range.getFirst() + range.getCount());
   }
 
   /** Empty if the group has no dead letter topic yet: its first dead letter creates the topic. */
@@ -424,11 +421,10 @@ public final class DlqCommand extends ParentCommand {
     Optional<MessagePlace> source = message.source();
     String cell =
         source
-            .map(
-                place ->
-                    place.queue() < 0
-                        ? name(place)
-                        : name(place) + "/" + place.queue() + "@" + place.offset())
+            .map(place ->
+                place.queue() < 0
+                    ? name(place)
+                    : name(place) + "/" + place.queue() + "@" + place.offset())
             .orElse("-");
     return new MessageWriter.Extra(
         "SOURCE",

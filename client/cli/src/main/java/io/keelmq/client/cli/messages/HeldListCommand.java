@@ -58,7 +58,7 @@ abstract class HeldListCommand extends CliCommand {
           .filter(message -> message.half() == half)
           .limit(max - messages.size())
           .forEach(messages::add);
-      after = page.get(page.size() - 1).heldId();
+      after = page.getLast().heldId();
     }
     return messages;
   }

@@ -303,11 +303,10 @@ public final class MessageCommand extends ParentCommand {
           scanned += page.getRead() + page.getRuledOut();
           List<ReadMessage> matches =
               page.getMessagesList().stream().map(ReadMessage::of).filter(this::fits).toList();
-          progress.without(
-              () -> {
-                matches.forEach(writer::write);
-                out().flush();
-              });
+          progress.without(() -> {
+            matches.forEach(writer::write);
+            out().flush();
+          });
           found += matches.size();
           request.setPosition(page.getPosition());
           shown.set(scanned + " of " + (scanned + page.getRemaining()));

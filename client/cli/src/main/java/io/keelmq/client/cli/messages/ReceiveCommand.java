@@ -137,11 +137,10 @@ public final class ReceiveCommand extends CliCommand {
   private static CompletableFuture<Void> fail(ConsumedMessage message) {
     return message
         .nack(Duration.ZERO, "keelmq receive --no-ack")
-        .exceptionallyCompose(
-            failure ->
-                failure instanceof LeaseLost || failure.getCause() instanceof LeaseLost
-                    ? CompletableFuture.completedFuture(null)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            failure instanceof LeaseLost || failure.getCause() instanceof LeaseLost
+                ? CompletableFuture.completedFuture(null)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private void write(MessageWriter writer, ConsumedMessage leased) {

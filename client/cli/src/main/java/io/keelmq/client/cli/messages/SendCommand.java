@@ -312,18 +312,16 @@ public final class SendCommand extends CliCommand {
   private CompletableFuture<Receipt> sendHalf(Producer sink, OutgoingMessage message) {
     CompletableFuture<Receipt> half = sink.sendHalf(message);
     if (decision.commit) {
-      return half.thenCompose(
-          receipt ->
-              sink.commit(receipt)
-                  .thenApply(
-                      placed ->
-                          new Receipt(
-                              receipt.topic(),
-                              placed.queue(),
-                              placed.offset(),
-                              receipt.messageId(),
-                              receipt.duplicate(),
-                              receipt.heldId())));
+      return half.thenCompose(receipt ->
+          sink.commit(receipt)
+              .thenApply(placed ->
+                  new Receipt(
+                      receipt.topic(),
+                      placed.queue(),
+                      placed.offset(),
+                      receipt.messageId(),
+                      receipt.duplicate(),
+                      receipt.heldId())));
     }
     return decision.rollback
         ? half.thenCompose(receipt -> sink.rollback(receipt).thenApply(done -> receipt))

@@ -424,9 +424,8 @@ public final class ConsumerGroupCommand extends ParentCommand {
       if (json()) {
         var states = new ArrayList<Json>();
         now.offsets()
-            .forEach(
-                (queue, offset) ->
-                    states.add(new Json().put("queue", queue).put("committed_offset", offset)));
+            .forEach((queue, offset) ->
+                states.add(new Json().put("queue", queue).put("committed_offset", offset)));
         out()
             .line(
                 new Json()

@@ -120,15 +120,14 @@ final class ConsumerGroupFilters {
             : "each message goes to a member whose filter matches";
     return byTopic.entrySet().stream()
         .filter(topic -> topic.getValue().size() > 1)
-        .map(
-            topic ->
-                "members have different filters for topic %s: %s; %s"
-                    .formatted(
-                        topic.getKey(),
-                        topic.getValue().entrySet().stream()
-                            .map(filter -> filter.getKey() + " (" + filter.getValue() + ")")
-                            .collect(Collectors.joining(", ")),
-                        consequence))
+        .map(topic ->
+            "members have different filters for topic %s: %s; %s"
+                .formatted(
+                    topic.getKey(),
+                    topic.getValue().entrySet().stream()
+                        .map(filter -> filter.getKey() + " (" + filter.getValue() + ")")
+                        .collect(Collectors.joining(", ")),
+                    consequence))
         .toList();
   }
 }

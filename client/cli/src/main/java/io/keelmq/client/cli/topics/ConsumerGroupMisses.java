@@ -30,13 +30,12 @@ final class ConsumerGroupMisses {
     Misses.CAUSES.forEach(cause -> heads.add(cause.name().toUpperCase(Locale.ROOT)));
     heads.add("LAST_LOSS");
     var table = new Table(heads.toArray(String[]::new));
-    byTopic.forEach(
-        (topic, missed) -> {
-          var cells = new ArrayList<Object>(List.of(topic, Misses.total(missed)));
-          Misses.CAUSES.forEach(cause -> cells.add(cause.of(missed)));
-          cells.add(lastLoss(missed).orElse("-"));
-          table.row(cells.toArray());
-        });
+    byTopic.forEach((topic, missed) -> {
+      var cells = new ArrayList<Object>(List.of(topic, Misses.total(missed)));
+      Misses.CAUSES.forEach(cause -> cells.add(cause.of(missed)));
+      cells.add(lastLoss(missed).orElse("-"));
+      table.row(cells.toArray());
+    });
     out.line("");
     table.print(out);
   }

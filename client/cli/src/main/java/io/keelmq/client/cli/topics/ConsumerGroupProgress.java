@@ -37,18 +37,16 @@ final class ConsumerGroupProgress {
                 QueueProgress::getTopic,
                 TreeMap::new,
                 Collectors.summingLong(QueueProgress::getExpired)))
-        .forEach(
-            (topic, expired) ->
-                out.line(
-                    "expired %,d: they were deleted from %s before the group consumed them"
-                        .formatted(expired, topic)));
+        .forEach((topic, expired) ->
+            out.line(
+                "expired %,d: they were deleted from %s before the group consumed them"
+                    .formatted(expired, topic)));
     group.getImportedList().stream()
         .map(QueueProgress::getTopic)
         .distinct()
         .filter(topics)
-        .forEach(
-            topic ->
-                out.line("imported: the offsets in " + topic + " wait for the first consumer"));
+        .forEach(topic ->
+            out.line("imported: the offsets in " + topic + " wait for the first consumer"));
     EarlierQueueWaits.of(group, topics).forEach(out::line);
     ConsumerGroupMisses.print(out, group, topics);
   }

@@ -82,25 +82,23 @@ final class LiteNamesCommand extends CliCommand {
   private Table table(List<LiteName> names) {
     if (group.isEmpty()) {
       var table = new Table("NAME", "FIRST", "END", "LAST_SEND");
-      names.forEach(
-          name ->
-              table.row(
-                  name.getName(),
-                  name.getFirstOffset(),
-                  name.getEndOffset(),
-                  lastSend(name).orElse("-")));
+      names.forEach(name ->
+          table.row(
+              name.getName(),
+              name.getFirstOffset(),
+              name.getEndOffset(),
+              lastSend(name).orElse("-")));
       return table;
     }
     var table = new Table("NAME", "COMMITTED", "END", "LAG", "SUBSCRIBERS", "LEASED_TO");
-    names.forEach(
-        name ->
-            table.row(
-                name.getName(),
-                name.getCommittedOffset(),
-                name.getEndOffset(),
-                name.getLag(),
-                name.getSubscriberCount(),
-                name.getLeasedTo().isEmpty() ? "-" : name.getLeasedTo()));
+    names.forEach(name ->
+        table.row(
+            name.getName(),
+            name.getCommittedOffset(),
+            name.getEndOffset(),
+            name.getLag(),
+            name.getSubscriberCount(),
+            name.getLeasedTo().isEmpty() ? "-" : name.getLeasedTo()));
     return table;
   }
 

@@ -64,14 +64,13 @@ final class TopicSpace {
       List<Row> rows =
           name == null
               ? activity.getTopicsList().stream()
-                  .map(
-                      topic ->
-                          new Row(
-                              topic.getTopic(),
-                              -1,
-                              topic.getMessages(),
-                              topic.getBytes(),
-                              topic.getBytesEstimated()))
+                  .map(topic ->
+                      new Row(
+                          topic.getTopic(),
+                          -1,
+                          topic.getMessages(),
+                          topic.getBytes(),
+                          topic.getBytesEstimated()))
                   .toList()
               : queues(admin().describeTopic(name), activity);
       print(rows.stream().sorted(comparator()).toList());
@@ -85,14 +84,13 @@ final class TopicSpace {
               .findAny()
               .orElse(TopicActivity.getDefaultInstance());
       return description.getQueuesList().stream()
-          .map(
-              queue ->
-                  new Row(
-                      name,
-                      queue.getQueue(),
-                      queue.getEndOffset() - queue.getFirstOffset() - queue.getExpired(),
-                      topic.getQueueBytesOrDefault(queue.getQueue(), 0),
-                      topic.getBytesEstimated()))
+          .map(queue ->
+              new Row(
+                  name,
+                  queue.getQueue(),
+                  queue.getEndOffset() - queue.getFirstOffset() - queue.getExpired(),
+                  topic.getQueueBytesOrDefault(queue.getQueue(), 0),
+                  topic.getBytesEstimated()))
           .toList();
     }
 

@@ -53,26 +53,22 @@ public record Checkpoint(
     var found = new LinkedHashMap<SourceQueue, Checkpoint>();
     journal
         .below(topic + KEY)
-        .forEach(
-            (name, numbers) -> {
-              int slash = name.lastIndexOf('/');
-              var queue =
-                  new SourceQueue(
-                      topic, name.substring(0, slash), Integer.parseInt(name.substring(slash + 1)));
-              found.put(
+        .forEach((name, numbers) -> {
+          int slash = name.lastIndexOf('/');
+          var queue =
+              new SourceQueue(
+                  topic, name.substring(0, slash), Integer.parseInt(name.substring(slash + 1)));
+          found.put(
+              queue,
+              new Checkpoint(
                   queue,
-                  new Checkpoint(
-                      queue,
-                      numbers.get(2).intValue(),
-                      SourceCursor.Position.of(numbers),
-                      numbers.get(3),
-                      numbers.get(4),
-                      new Prefix(
-                          numbers.get(5).intValue(),
-                          numbers.get(6),
-                          numbers.get(7),
-                          numbers.get(8))));
-            });
+                  numbers.get(2).intValue(),
+                  SourceCursor.Position.of(numbers),
+                  numbers.get(3),
+                  numbers.get(4),
+                  new Prefix(
+                      numbers.get(5).intValue(), numbers.get(6), numbers.get(7), numbers.get(8))));
+        });
     return found;
   }
 
@@ -154,10 +150,8 @@ public record Checkpoint(
         at ->
             queue
                 .get(at)
-                .filter(
-                    found ->
-                        Copies.origin(found.getMessage(), from).orElse(sourceOffset)
-                            >= sourceOffset)
+                .filter(found ->
+                    Copies.origin(found.getMessage(), from).orElse(sourceOffset) >= sourceOffset)
                 .isPresent());
   }
 

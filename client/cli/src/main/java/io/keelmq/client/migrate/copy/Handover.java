@@ -20,9 +20,8 @@ public record Handover(long logOffset, long timerMillis, List<Long> levelOffsets
   public static Handover read(Journal journal, String topic, String broker) {
     return journal
         .get(key(topic, broker))
-        .map(
-            numbers ->
-                new Handover(numbers.get(0), numbers.get(1), numbers.subList(2, numbers.size())))
+        .map(numbers ->
+            new Handover(numbers.get(0), numbers.get(1), numbers.subList(2, numbers.size())))
         .orElse(NONE);
   }
 

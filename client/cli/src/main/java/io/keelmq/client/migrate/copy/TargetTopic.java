@@ -60,12 +60,11 @@ public record TargetTopic(int queueCount, List<List<QueueState>> chains) {
   List<QueueState> unused(Set<Integer> used) {
     return chains.stream()
         .filter(chain -> chain.stream().noneMatch(state -> used.contains(state.getQueue())))
-        .map(
-            chain ->
-                chain.stream()
-                    .filter(state -> state.getEndOffset() > 0)
-                    .findFirst()
-                    .orElse(chain.get(chain.size() - 1)))
+        .map(chain ->
+            chain.stream()
+                .filter(state -> state.getEndOffset() > 0)
+                .findFirst()
+                .orElse(chain.getLast()))
         .toList();
   }
 }

@@ -77,22 +77,20 @@ final class DelayQueueCopy implements SourceCursor.Sink {
    * @param starts the topics to copy, each with the offset that holds if it has no position
    */
   void run(Range range, Map<String, Long> starts) throws IOException {
-    starts.forEach(
-        (topic, start) ->
-            positions.put(
-                topic,
-                sides
-                    .journal()
-                    .get(key(topic))
-                    .map(SourceCursor.Position::of)
-                    .orElse(SourceCursor.Position.at(start, range))));
+    starts.forEach((topic, start) ->
+        positions.put(
+            topic,
+            sides
+                .journal()
+                .get(key(topic))
+                .map(SourceCursor.Position::of)
+                .orElse(SourceCursor.Position.at(start, range))));
     // Only a stored time shows later that RocketMQ has replaced the end of the queue.
-    positions.forEach(
-        (topic, position) -> {
-          if (position.lastStoreMillis() > 0) {
-            sides.journal().put(key(topic), position.numbers());
-          }
-        });
+    positions.forEach((topic, position) -> {
+      if (position.lastStoreMillis() > 0) {
+        sides.journal().put(key(topic), position.numbers());
+      }
+    });
     sides.journal().flush();
     var first =
         positions.values().stream().min(Comparator.comparingLong(SourceCursor.Position::offset));

@@ -105,12 +105,11 @@ public final class DelayedMessages {
     for (var measured : survey.measure(broker, LEVELS).entrySet()) {
       int index = measured.getKey().number();
       var starts = new HashMap<String, Long>();
-      handovers.forEach(
-          (topic, handover) -> {
-            if (index < handover.levelOffsets().size()) {
-              starts.put(topic, handover.levelOffsets().get(index));
-            }
-          });
+      handovers.forEach((topic, handover) -> {
+        if (index < handover.levelOffsets().size()) {
+          starts.put(topic, handover.levelOffsets().get(index));
+        }
+      });
       long delayMillis = levelMillis.get(Math.min(index, levelMillis.size() - 1));
       new DelayQueueCopy(
               sides,
@@ -160,13 +159,12 @@ public final class DelayedMessages {
       long logOffset = figure(source.figures(broker), "commitLogMaxOffset");
       if (tries == MAX_HANDOVER_TRIES || released.equals(source.delayOffsets(broker))) {
         var offsets = new ArrayList<Long>();
-        ranges.forEach(
-            (queue, range) -> {
-              if (queue.number() < levels && survey.isReadable(queue)) {
-                offsets.add(
-                    Math.max(range.firstOffset(), released.getOrDefault(queue.number() + 1, 0L)));
-              }
-            });
+        ranges.forEach((queue, range) -> {
+          if (queue.number() < levels && survey.isReadable(queue)) {
+            offsets.add(
+                Math.max(range.firstOffset(), released.getOrDefault(queue.number() + 1, 0L)));
+          }
+        });
         return new Handover(logOffset, timerMillis, offsets);
       }
     }

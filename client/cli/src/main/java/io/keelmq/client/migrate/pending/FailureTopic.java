@@ -29,10 +29,9 @@ public record FailureTopic(String name, String group, String topic) {
                 RETRIES + group + "_" + topic,
                 RETRIES + group + "+" + topic,
                 DEAD_LETTERS + group)
-            .filter(
-                name ->
-                    survey.brokers().stream()
-                        .anyMatch(broker -> survey.topicsOf(broker).containsKey(name)))
+            .filter(name ->
+                survey.brokers().stream()
+                    .anyMatch(broker -> survey.topicsOf(broker).containsKey(name)))
             .forEach(name -> found.add(new FailureTopic(name, group, topic)));
       }
     }

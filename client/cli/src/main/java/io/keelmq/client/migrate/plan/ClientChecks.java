@@ -50,37 +50,31 @@ record ClientChecks(Rocketmq source, List<Map<String, String>> here, Draft draft
               "producers",
               "data",
               (all, group) -> all.objects(group).stream().map(Consumers.Client::of).toList())
-          .forEach(
-              (group, clients) ->
-                  clients.forEach(client -> checkClient("producer group " + group, client)));
+          .forEach((group, clients) ->
+              clients.forEach(client -> checkClient("producer group " + group, client)));
       table(
               broker,
               GET_REQUEST_MODES,
               "POP modes",
               "messageRequestModeMap",
               (all, topic) -> Tables.objects(all, topic, mode -> mode.text("mode").equals("POP")))
-          .forEach(
-              (topic, groups) ->
-                  marked(groups)
-                      .forEach(
-                          group ->
-                              draft.report(
-                                  Difference.POP_MODE, "group " + group, "topic " + topic)));
+          .forEach((topic, groups) ->
+              marked(groups)
+                  .forEach(group ->
+                      draft.report(Difference.POP_MODE, "group " + group, "topic " + topic)));
       table(
               broker,
               RequestCode.GET_GROUP_CONFIGS.number(),
               "groups",
               "forbiddenTable",
               (all, group) -> Tables.read(all, group, (bits, topic) -> bits.number(topic) != 0))
-          .forEach(
-              (group, topics) ->
-                  marked(topics)
-                      .forEach(
-                          topic ->
-                              draft.report(
-                                  Difference.PERMISSION,
-                                  "group " + group,
-                                  "it may not read topic " + topic)));
+          .forEach((group, topics) ->
+              marked(topics)
+                  .forEach(topic ->
+                      draft.report(
+                          Difference.PERMISSION,
+                          "group " + group,
+                          "it may not read topic " + topic)));
     }
   }
 
@@ -105,10 +99,9 @@ record ClientChecks(Rocketmq source, List<Map<String, String>> here, Draft draft
     }
     consumers.subscriptions().stream()
         .filter(Consumers.Subscription::filterClass)
-        .forEach(
-            each ->
-                draft.report(
-                    Difference.UNSUPPORTED, subject, "a filter class on topic " + each.topic()));
+        .forEach(each ->
+            draft.report(
+                Difference.UNSUPPORTED, subject, "a filter class on topic " + each.topic()));
     consumers.clients().forEach(client -> checkClient(subject, client));
   }
 

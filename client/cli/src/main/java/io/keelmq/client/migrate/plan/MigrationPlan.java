@@ -48,9 +48,8 @@ public record MigrationPlan(
     if (!draft.lines().isEmpty()) {
       target
           .conflicts(draft.lines())
-          .forEach(
-              row ->
-                  draft.report(Difference.CONFLICT, row.kind() + " " + row.name(), row.details()));
+          .forEach(row ->
+              draft.report(Difference.CONFLICT, row.kind() + " " + row.name(), row.details()));
     }
     return new MigrationPlan(
         brokers.stream().map(SourceBroker::name).toList(), draft.findings(), draft.lines());

@@ -152,24 +152,20 @@ record SettingChecks(List<SourceBroker> brokers, List<Map<String, String>> here,
     for (Single single : SINGLES) {
       values(single.key()).stream()
           .filter(value -> !value.equalsIgnoreCase(single.usual()))
-          .forEach(
-              value ->
-                  draft.report(single.difference(), single.key() + "=" + value, single.effect()));
+          .forEach(value ->
+              draft.report(single.difference(), single.key() + "=" + value, single.effect()));
     }
     values("messageDelayLevel").stream()
         .filter(levels -> levels.split(" ", -1).length > READABLE_LEVELS)
-        .forEach(
-            levels ->
-                draft.report(
-                    Difference.UNREADABLE,
-                    "messageDelayLevel",
-                    "messages above level " + READABLE_LEVELS + " that are not due at the end"));
+        .forEach(levels ->
+            draft.report(
+                Difference.UNREADABLE,
+                "messageDelayLevel",
+                "messages above level " + READABLE_LEVELS + " that are not due at the end"));
     values("maxMessageSize").stream()
         .filter(bytes -> Long.parseLong(bytes) > MessageLimits.MAX_BODY_BYTES)
-        .forEach(
-            bytes ->
-                draft.report(
-                    Difference.LIMIT, "maxMessageSize=" + bytes, MessageSamples.BODY_LIMIT));
+        .forEach(bytes ->
+            draft.report(Difference.LIMIT, "maxMessageSize=" + bytes, MessageSamples.BODY_LIMIT));
   }
 
   private void compare(Pair pair) {
@@ -181,13 +177,12 @@ record SettingChecks(List<SourceBroker> brokers, List<Map<String, String>> here,
       here.stream()
           .map(settings -> settings.getOrDefault(pair.ours(), ""))
           .filter(now -> !suffices(pair, now, wanted))
-          .forEach(
-              now ->
-                  draft.report(
-                      Difference.SETTING,
-                      pair.theirs() + "=" + values.get(0),
-                      "set %s=%s (it is %s)"
-                          .formatted(pair.ours(), wanted, now.isEmpty() ? "not set" : now)));
+          .forEach(now ->
+              draft.report(
+                  Difference.SETTING,
+                  pair.theirs() + "=" + values.get(0),
+                  "set %s=%s (it is %s)"
+                      .formatted(pair.ours(), wanted, now.isEmpty() ? "not set" : now)));
     }
   }
 

@@ -24,12 +24,11 @@ public interface Target {
       public List<Map<String, String>> settings() {
         return admin.reachableBrokers().values().stream()
             .map(address -> admin.describeServer(address, false).getProcess().getSettingsList())
-            .map(
-                all ->
-                    all.stream()
-                        .collect(
-                            Collectors.toMap(
-                                ServerProcess.Setting::getKey, ServerProcess.Setting::getValue)))
+            .map(all ->
+                all.stream()
+                    .collect(
+                        Collectors.toMap(
+                            ServerProcess.Setting::getKey, ServerProcess.Setting::getValue)))
             .toList();
       }
 

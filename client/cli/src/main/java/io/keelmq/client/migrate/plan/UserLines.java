@@ -117,15 +117,14 @@ record UserLines(Rocketmq source, List<Map<String, String>> here, Draft draft) {
       ofBroker(broker).forEach(account -> counts.merge(account, 1, Integer::sum));
     }
     var agreed = new ArrayList<Account>();
-    counts.forEach(
-        (account, count) -> {
-          if (count == brokers.size()) {
-            agreed.add(account);
-          } else {
-            draft.report(
-                Difference.USERS_MISSING, account.toString(), "it is not the same on all brokers");
-          }
-        });
+    counts.forEach((account, count) -> {
+      if (count == brokers.size()) {
+        agreed.add(account);
+      } else {
+        draft.report(
+            Difference.USERS_MISSING, account.toString(), "it is not the same on all brokers");
+      }
+    });
     return agreed;
   }
 

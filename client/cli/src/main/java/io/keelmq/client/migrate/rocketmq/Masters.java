@@ -64,10 +64,8 @@ final class Masters {
         lists.put(nameServer, ask(nameServer));
         lists
             .get(nameServer)
-            .forEach(
-                (name, broker) ->
-                    merged.merge(
-                        name, broker, (one, other) -> one.master().isPresent() ? one : other));
+            .forEach((name, broker) ->
+                merged.merge(name, broker, (one, other) -> one.master().isPresent() ? one : other));
       } catch (IOException e) {
         failure = e;
         found.add("name server %s does not answer: %s".formatted(nameServer, e.getMessage()));
@@ -123,15 +121,14 @@ final class Masters {
   private static List<String> differences(
       String nameServer, Map<String, Broker> list, Map<String, Broker> merged) {
     var differences = new ArrayList<String>();
-    merged.forEach(
-        (name, broker) -> {
-          if (!list.containsKey(name)) {
-            differences.add("name server %s does not know broker %s".formatted(nameServer, name));
-          } else if (!list.get(name).master().equals(broker.master())) {
-            differences.add(
-                "name server %s has another master for broker %s".formatted(nameServer, name));
-          }
-        });
+    merged.forEach((name, broker) -> {
+      if (!list.containsKey(name)) {
+        differences.add("name server %s does not know broker %s".formatted(nameServer, name));
+      } else if (!list.get(name).master().equals(broker.master())) {
+        differences.add(
+            "name server %s has another master for broker %s".formatted(nameServer, name));
+      }
+    });
     return differences;
   }
 

@@ -135,16 +135,15 @@ public final class Rocketmq implements AutoCloseable {
    */
   public List<String> doubtsAboutBrokers(Map<String, Map<String, String>> settings) {
     var doubts = new ArrayList<>(masters.doubts());
-    settings.forEach(
-        (broker, its) -> {
-          // Only the numbers are compared, because an address can differ from machine to machine.
-          String nameServers = its.getOrDefault("namesrvAddr", "");
-          if (nameServers.split(";").length > masters.nameServers()) {
-            doubts.add(
-                "broker %s has the name servers %s, but --from names only %d"
-                    .formatted(broker, nameServers, masters.nameServers()));
-          }
-        });
+    settings.forEach((broker, its) -> {
+      // Only the numbers are compared, because an address can differ from machine to machine.
+      String nameServers = its.getOrDefault("namesrvAddr", "");
+      if (nameServers.split(";").length > masters.nameServers()) {
+        doubts.add(
+            "broker %s has the name servers %s, but --from names only %d"
+                .formatted(broker, nameServers, masters.nameServers()));
+      }
+    });
     return doubts;
   }
 
@@ -232,15 +231,14 @@ public final class Rocketmq implements AutoCloseable {
     var offsets = new TreeMap<String, Map<String, Map<Integer, Long>>>();
     ask(broker, GET_ALL_OFFSETS, Map.of())
         .json(json -> Tables.objects(json, "offsetTable", Tables::offsets))
-        .forEach(
-            (key, queues) -> {
-              String[] topicAndGroup = key.split("@", 2);
-              if (topicAndGroup.length == 2) {
-                offsets
-                    .computeIfAbsent(topicAndGroup[0], topic -> new TreeMap<>())
-                    .put(topicAndGroup[1], queues);
-              }
-            });
+        .forEach((key, queues) -> {
+          String[] topicAndGroup = key.split("@", 2);
+          if (topicAndGroup.length == 2) {
+            offsets
+                .computeIfAbsent(topicAndGroup[0], topic -> new TreeMap<>())
+                .put(topicAndGroup[1], queues);
+          }
+        });
     return offsets;
   }
 
@@ -318,9 +316,7 @@ public final class Rocketmq implements AutoCloseable {
     }
     return new Page(
         messages,
-        messages.isEmpty()
-            ? answer.number("nextBeginOffset")
-            : messages.get(messages.size() - 1).offset() + 1,
+        messages.isEmpty() ? answer.number("nextBeginOffset") : messages.getLast().offset() + 1,
         answer.number("minOffset"),
         answer.number("maxOffset"));
   }

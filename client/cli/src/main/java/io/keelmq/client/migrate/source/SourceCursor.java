@@ -167,9 +167,8 @@ public final class SourceCursor {
     if (position.lastStoreMillis() > 0 && last >= range.firstOffset()) {
       Page page = pull(last, PAGE_MESSAGES);
       if (page.messages().stream()
-          .anyMatch(
-              found ->
-                  found.offset() == last && found.storeMillis() != position.lastStoreMillis())) {
+          .anyMatch(found ->
+              found.offset() == last && found.storeMillis() != position.lastStoreMillis())) {
         rewind(range.firstOffset(), last, sink);
       } else if (!page.messages().isEmpty() && page.nextOffset() > position.offset()) {
         return page;

@@ -122,9 +122,8 @@ public final class Survey {
    */
   public Map<String, Consumers> consumers(String group) throws IOException {
     var found = new TreeMap<String, Consumers>();
-    askReachable(
-        broker ->
-            source.consumers(broker, group).ifPresent(its -> found.put("broker " + broker, its)));
+    askReachable(broker ->
+        source.consumers(broker, group).ifPresent(its -> found.put("broker " + broker, its)));
     Optional.ofNullable(proxyConsumers().get(group)).ifPresent(its -> found.put("a proxy", its));
     return found;
   }
@@ -254,11 +253,10 @@ public final class Survey {
     groups.putAll(source.groups(broker));
     Map<String, TopicConfig> configs = source.topics(broker);
     brokers.put(broker, new Broker(configs, offsets));
-    configs.forEach(
-        (name, config) -> {
-          if (source.isWanted(name, only)) {
-            topics.put(name, config.type());
-          }
-        });
+    configs.forEach((name, config) -> {
+      if (source.isWanted(name, only)) {
+        topics.put(name, config.type());
+      }
+    });
   }
 }

@@ -68,18 +68,16 @@ class JsonMessageTest {
             "body_base64: expected Base64",
             "{\"body\":\"\",\"properties\":{\"a\":1}}",
             "properties: expected an object of texts")
-        .forEach(
-            (line, reason) -> {
-              int before = keelmq.broker.stored("t").size();
-              keelmq.stdin("{\"body\":\"a\"}\n" + line + "\n{\"body\":\"b\"}");
+        .forEach((line, reason) -> {
+          int before = keelmq.broker.stored("t").size();
+          keelmq.stdin("{\"body\":\"a\"}\n" + line + "\n{\"body\":\"b\"}");
 
-              assertEquals(2, keelmq.run("send", "--topic", "t", "--input", "json"));
+          assertEquals(2, keelmq.run("send", "--topic", "t", "--input", "json"));
 
-              assertTrue(
-                  keelmq.errLines().get(0).contains("line 2: " + reason),
-                  keelmq.errLines()::toString);
-              assertEquals(before + 1, keelmq.broker.stored("t").size());
-            });
+          assertTrue(
+              keelmq.errLines().get(0).contains("line 2: " + reason), keelmq.errLines()::toString);
+          assertEquals(before + 1, keelmq.broker.stored("t").size());
+        });
   }
 
   @Test
@@ -90,9 +88,8 @@ class JsonMessageTest {
             .toList();
 
     assertTrue(printed.size() > 2, printed::toString);
-    printed.forEach(
-        line ->
-            assertTrue(JsonMessage.parse(line.getBytes(StandardCharsets.UTF_8)).isPresent(), line));
+    printed.forEach(line ->
+        assertTrue(JsonMessage.parse(line.getBytes(StandardCharsets.UTF_8)).isPresent(), line));
   }
 
   @Test

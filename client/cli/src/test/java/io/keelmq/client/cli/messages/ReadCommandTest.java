@@ -89,10 +89,10 @@ class ReadCommandTest {
                 "2026-01-31T12:00:00+01:00", StartAt.time(Instant.parse("2026-01-31T11:00:00Z"))));
     for (var one : cases) {
       assertEquals(0, keelmq.run("read", "--topic", "orders", "--from", (String) one.get(0)));
-      assertEquals(((StartAt.Fixed) one.get(1)).from(), reads.get(reads.size() - 1).getFrom());
+      assertEquals(((StartAt.Fixed) one.get(1)).from(), reads.getLast().getFrom());
     }
     assertEquals(0, keelmq.run("read", "--topic", "orders", "--from", "2026-01-31"));
-    assertTrue(reads.get(reads.size() - 1).getFrom().hasTimeMillis());
+    assertTrue(reads.getLast().getFrom().hasTimeMillis());
   }
 
   @Test

@@ -239,11 +239,10 @@ class SendCommandTest {
     // Each line waits for the one before it, so that it is a batch of its own.
     Iterator<ByteArrayInputStream> lines =
         IntStream.range(0, 3)
-            .mapToObj(
-                line -> {
-                  Progress.until(batches::get, found -> found >= line);
-                  return new ByteArrayInputStream((line + "\n").getBytes(StandardCharsets.UTF_8));
-                })
+            .mapToObj(line -> {
+              Progress.until(batches::get, found -> found >= line);
+              return new ByteArrayInputStream((line + "\n").getBytes(StandardCharsets.UTF_8));
+            })
             .iterator();
     keelmq.in = new SequenceInputStream(Iterators.asEnumeration(lines));
 

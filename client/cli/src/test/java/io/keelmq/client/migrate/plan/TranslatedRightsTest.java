@@ -58,12 +58,11 @@ class TranslatedRightsTest {
 
           for (Action action : ACTIONS) {
             Map.of("a", ofA, "ab", ofAb, "abc", usual, "z", usual)
-                .forEach(
-                    (topic, word) ->
-                        assertEquals(
-                            word.contains(action.name()),
-                            rights.allow(Need.topic(topic, action), HERE),
-                            topic + account));
+                .forEach((topic, word) ->
+                    assertEquals(
+                        word.contains(action.name()),
+                        rights.allow(Need.topic(topic, action), HERE),
+                        topic + account));
             assertTrue(
                 usual.contains(action.name()) || !rights.allow(Need.topic("anew", action), HERE),
                 account::toString);

@@ -69,10 +69,9 @@ public final class ScriptedSdk implements Sdk {
     int offset = record.getInt(Integer.BYTES);
     return queue
         .get(offset)
-        .map(
-            properties ->
-                new StoredMessage(
-                    "t", 0, offset, 0, "id", 0, 0, 0, 0, 0, properties, () -> new byte[1]))
+        .map(properties ->
+            new StoredMessage(
+                "t", 0, offset, 0, "id", 0, 0, 0, 0, 0, properties, () -> new byte[1]))
         .stream()
         .toList();
   }
