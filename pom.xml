@@ -118,9 +118,10 @@
       <dependency>
         <groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId><version>${jraft.version}</version>
         <exclusions>
-          <!-- KeelMQ does not run them. Applications get the published parent of jraft-core, which would bring them. -->
+          <!-- KeelMQ does not run them. The published parent of jraft-core would bring them. -->
           <exclusion><groupId>com.alipay.sofa</groupId><artifactId>bolt</artifactId></exclusion>
           <exclusion><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId></exclusion>
+          <exclusion><groupId>com.google.code.findbugs</groupId><artifactId>jsr305</artifactId></exclusion>
           <exclusion><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></exclusion>
           <exclusion><groupId>org.openjdk.jmh</groupId><artifactId>*</artifactId></exclusion>
         </exclusions>
