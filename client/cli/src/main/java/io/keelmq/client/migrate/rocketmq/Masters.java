@@ -24,6 +24,12 @@ final class Masters {
   /** Short, because a silent name server delays each refresh. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+  /**
+   * Until a broker is known, a failure ends the command. The first call also loads RocketMQ's
+   * client, which takes seconds on a busy machine.
+   */
+  private static final Duration FIRST_TIMEOUT = Duration.ofSeconds(15);
+
   private record Broker(String cluster, Map<String, String> addresses) {
     static Broker of(RemotingJson json) {
       return new Broker(json.text("cluster"), Tables.texts(json, "brokerAddrs"));
@@ -111,7 +117,8 @@ final class Masters {
   }
 
   private Map<String, Broker> ask(String nameServer) throws IOException {
-    Answer answer = sdk.call(nameServer, RequestCode.GET_CLUSTER.number(), Map.of(), TIMEOUT);
+    Duration timeout = clusters.isEmpty() ? FIRST_TIMEOUT : TIMEOUT;
+    Answer answer = sdk.call(nameServer, RequestCode.GET_CLUSTER.number(), Map.of(), timeout);
     if (!answer.is(ResponseCode.SUCCESS)) {
       throw new Rocketmq.Refusal("name server " + nameServer, answer);
     }

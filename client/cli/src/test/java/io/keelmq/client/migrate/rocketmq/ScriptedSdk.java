@@ -27,6 +27,9 @@ public final class ScriptedSdk implements Sdk {
 
   public final Map<String, Object> yaml = new HashMap<>();
 
+  /** How long each answer would take. A call with a shorter timeout fails at once. */
+  Duration delay = Duration.ZERO;
+
   private final Map<String, Answer> answers = new HashMap<>();
 
   public ScriptedSdk() {
@@ -51,6 +54,9 @@ public final class ScriptedSdk implements Sdk {
       throws IOException {
     if (!Set.of("names", "a", "b").contains(address)) {
       throw new IOException(address + " is down");
+    }
+    if (delay.compareTo(timeout) > 0) {
+      throw new IOException(address + " has not answered in time");
     }
     if (code != RequestCode.PULL.number()) {
       return answers.getOrDefault(address + code, new Answer(3, "", Map.of(), new byte[0]));
