@@ -38,6 +38,9 @@
           <successCodes><successCode>0</successCode><successCode>1</successCode></successCodes>
           <arguments>
             <argument>-XX:TieredStopAtLevel=1</argument>
+            <!-- As docs/local-development.md says. -->
+            <argument>--enable-native-access=ALL-UNNAMED</argument>
+            <argument>--sun-misc-unsafe-memory-access=allow</argument>
             <argument>-Duser.home=${project.basedir}</argument>
             <argument>-cp</argument>
             <classpath/>

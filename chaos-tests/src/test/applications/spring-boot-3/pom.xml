@@ -3,7 +3,11 @@
   <modelVersion>4.0.0</modelVersion>
   <parent><groupId>example</groupId><artifactId>applications</artifactId><version>1</version></parent>
   <artifactId>spring-boot-3</artifactId>
-  <properties><main>SpringHello</main></properties>
+  <properties>
+    <main>SpringHello</main>
+    <!-- Spring Boot 3.3 runs on Java 25, but cannot scan classes that were compiled for it. -->
+    <maven.compiler.release>21</maven.compiler.release>
+  </properties>
   <dependencyManagement>
     <dependencies>
       <dependency>
