@@ -93,6 +93,8 @@ public enum RemotingJava {
     var javac = new ArrayList<>(List.of(Distribution.jdk("javac")));
     Distribution.QUICK_START.forEach(option -> javac.add("-J" + option));
     javac.addAll(List.of("-Xlint:all,-path,-classfile", "-Werror", "-encoding", "UTF-8"));
+    // Spring Boot 3.3 runs on Java 25, but cannot scan classes that were compiled for it.
+    javac.addAll(List.of("--release", "21"));
     javac.addAll(List.of("-proc:none", "-d", folder.toString(), "-cp", jars));
     String sources = SOURCES + File.pathSeparator + source.getParent();
     javac.addAll(List.of("-sourcepath", sources, source.toString()));

@@ -90,7 +90,7 @@ class SdkTest {
    * The certificates that the brokers created at their first start. Name servers do not store
    * theirs.
    */
-  private static String certificates(LocalCluster cluster) throws IOException {
+  static String certificates(LocalCluster cluster) throws IOException {
     var all = new StringBuilder();
     for (Node broker : cluster.brokers()) {
       all.append(Files.readString(cluster.dataDir(broker).resolve("tls/server.crt")));
@@ -122,9 +122,8 @@ class SdkTest {
   @TestFactory
   List<DynamicContainer> otherVersionsAndTlsSettings() {
     return scenarios(
-        // These SDKs do not use TLS by default. If they do, they verify certificates.
+        // This SDK does not use TLS by default. If it does, it verifies certificates.
         new SdkRun("python-tls", Toolchain.PYTHON, "", "tls"),
-        new SdkRun("node-tls", Toolchain.NODE, "", "tls"),
         // This SDK uses TLS by default. JavaSdkTest runs it so.
         new SdkRun("java-520-plaintext", Toolchain.JAVA, "5.2.0", "plaintext"),
         new SdkRun("java-522", Toolchain.JAVA, "5.2.2", ""),

@@ -40,6 +40,9 @@ public record NodeLauncher(
   /** In the value of a setting, it stands for the name of each node. */
   private static final String NODE = "{node}";
 
+  /** In the value of a setting, it stands for the port of each broker's {@code client.listen}. */
+  private static final String CLIENT_PORT = "{client.port}";
+
   /** As the value of a setting, it stands for each broker's {@link PortPlan#remotingPort}. */
   static final String PORT = "{port}";
 
@@ -135,6 +138,7 @@ public record NodeLauncher(
                 ? Integer.toString(PortPlan.remotingPort(node, nodes))
                 : value
                     .replace(NODE, node.id())
+                    .replace(CLIENT_PORT, Integer.toString(node.clientPort()))
                     .replace(STABLE_PORT, Integer.toString(PortPlan.stablePort(nodes)))));
     return settings;
   }
