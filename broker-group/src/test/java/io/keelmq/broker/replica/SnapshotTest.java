@@ -27,8 +27,11 @@ import io.keelmq.broker.replica.datadir.SnapshotListing;
 import io.keelmq.broker.replica.datadir.SnapshotSeal;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.replica.snapshot.SnapshotPolicy;
+import io.keelmq.broker.state.store.RocksTables;
+import io.keelmq.broker.state.table.Table;
 import java.io.IOException;
 import java.lang.reflect.Field;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -43,6 +46,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
 
 /** Snapshots that a replica takes, and how it uses them when it starts. */
 @Tag("cluster")
@@ -114,32 +120,57 @@ class SnapshotTest {
   /** A file that was read again would be listed with the checksum of its changed bytes. */
   @Test
   void readsNoFileThatThePreviousSnapshotHas() throws Exception {
-    try (var cluster = new SnapshotCluster(folder, 1).beginQuiet()) {
+    try (var cluster = new SnapshotCluster(folder, 1).beginQuiet();
+        // RocksDB may rewrite a table's only file at any time, unless a pin is older than its rows.
+        var _ = storeOf(cluster.group.leader()).pin()) {
       cluster.send(30);
       snapshot(cluster.group.leader());
       Path first = cluster.published("n1").get(0);
+      Path runs = fileOf(Table.RUNS, first);
+      Path sidecar = cluster.fileOfSnapshot("n1", "log", ".idx");
       var sound = new HashMap<String, Integer>();
-      for (Path file :
-          List.of(
-              cluster.fileOfSnapshot("n1", "db", ".sst"),
-              cluster.fileOfSnapshot("n1", "log", ".idx"))) {
+      for (Path file : List.of(runs, sidecar)) {
         byte[] bytes = Files.readAllBytes(file);
         sound.put(
             first.relativize(file).toString(),
             SnapshotFiles.checksum(file, bytes.length, () -> false));
-        bytes[0] ^= 1;
+        // The replica has links to these files, and reads these bytes only when it opens them.
+        bytes[file.equals(runs) ? bytes.length - 1 : 0] ^= 1;
         Files.write(file, bytes, StandardOpenOption.WRITE);
       }
       cluster.send(1);
 
-      snapshot(cluster.group.leader());
+      long index = snapshot(cluster.group.leader()).index();
 
       var table = new LocalSnapshotMetaTable(new RaftOptions());
-      table.loadFromFile(cluster.published("n1").get(0).resolve("__raft_snapshot_meta").toString());
+      table.loadFromFile(
+          first.resolveSibling("snapshot_" + index + "/__raft_snapshot_meta").toString());
       var listing = SnapshotListing.of(table.listFiles(), table::getFileMeta);
       sound.forEach(
           (name, checksum) -> assertEquals(checksum, listing.file(name).orElseThrow().checksum()));
     }
+  }
+
+  private static RocksTables storeOf(RaftReplica replica) throws ReflectiveOperationException {
+    Field folder = RaftReplica.class.getDeclaredField("folder");
+    folder.setAccessible(true);
+    return ((ReplicaFolder) folder.get(replica)).store();
+  }
+
+  private static Path fileOf(Table table, Path snapshot) throws IOException, RocksDBException {
+    try (var files = Files.newDirectoryStream(snapshot.resolve("db"), "*.sst");
+        var options = new Options()) {
+      for (Path file : files) {
+        try (var reader = new SstFileReader(options)) {
+          reader.open(file.toString());
+          byte[] name = reader.getTableProperties().getColumnFamilyName();
+          if (new String(name, StandardCharsets.UTF_8).equals(table.storedName())) {
+            return file;
+          }
+        }
+      }
+    }
+    throw new AssertionError(snapshot + " has no file of " + table);
   }
 
   @Test
