@@ -18,15 +18,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -40,8 +36,8 @@ import org.junit.jupiter.api.Timeout;
 /**
  * Goal: the steps of docs/kubernetes.md work on a real Kubernetes, lose no message, and fail no
  * send unless a node is silent or HAProxy ends a Remoting connection. Method: a release with the
- * default values and one for production share three nodes, and go through the same steps under the
- * load of three clients each. {@code -Dsteps=upgrade,backup} selects steps.
+ * default values and then one for production go through the same steps on three nodes, under the
+ * load of three clients. {@code -Dsteps=upgrade,backup} selects steps.
  */
 @Tag("long")
 @Tag("containers")
@@ -59,10 +55,6 @@ class KubernetesTest {
     BACKUP
   }
 
-  private interface Action {
-    void on(Installation release) throws Exception;
-  }
-
   /** The test's applications stay on their node. */
   private static final String DRAIN =
       "drain --delete-emptydir-data --pod-selector app.kubernetes.io/name=keelmq --timeout 10m ";
@@ -70,17 +62,16 @@ class KubernetesTest {
   private static final String SERVERS =
       "app.kubernetes.io/component!=setup,app.kubernetes.io/name=keelmq";
 
-  private final List<Installation> releases = new ArrayList<>();
-  private final Map<Installation, String> addresses = new ConcurrentHashMap<>();
   private final List<Outage> outages = new ArrayList<>();
 
   /** Faults after which the test goes on. */
-  private final List<String> broken = new CopyOnWriteArrayList<>();
+  private final List<String> broken = new ArrayList<>();
 
   private Path logs;
   private Kubernetes kubernetes;
   private List<String> nodes;
   private long beganMillis;
+  private Installation release;
 
   @BeforeAll
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
@@ -124,20 +115,30 @@ class KubernetesTest {
   }
 
   @Test
-  void theChartKeepsEveryMessage() throws Exception {
+  void theChartKeepsEveryMessageWithTheDefaultValues() throws Exception {
+    followThePage(new Installation(kubernetes, false, logs));
+  }
+
+  @Test
+  void theChartKeepsEveryMessageWithTheValuesForProduction() throws Exception {
+    followThePage(new Installation(kubernetes, true, logs));
+  }
+
+  private void followThePage(Installation installation) throws Exception {
+    release = installation;
+    outages.clear();
+    broken.clear();
     Set<Step> steps = steps();
-    releases.add(new Installation(kubernetes, false, logs));
-    releases.add(new Installation(kubernetes, true, logs));
     try {
-      install();
+      String address = install();
       for (Step step : steps) {
         switch (step) {
-          case ACCESS -> onBoth(this::useOtherAddresses);
-          case UPGRADE -> onBoth(release -> restartAll(release, "first"));
+          case ACCESS -> useOtherAddresses(address);
+          case UPGRADE -> restartAll("first");
           case DRAINED_UPGRADE -> upgradeBesideDrainedNode();
           case DRAINS -> drainOtherNodes();
-          case VOLUME -> onBoth(this::loseVolume);
-          case SILENCE -> silenceLeaders();
+          case VOLUME -> loseVolume();
+          case SILENCE -> silenceLeader();
           case BACKUP -> {
             // It follows the load.
             continue;
@@ -145,16 +146,15 @@ class KubernetesTest {
         }
         awaitWork(step.name());
       }
-      onBoth(this::finishLoad);
+      finishLoad();
       if (steps.contains(Step.BACKUP)) {
-        onBoth(this::backUpAndRestore);
+        backUpAndRestore();
         say("restored");
       }
-      onBoth(release ->
-          broken.addAll(release.load.judge(release::bodies, outages, release.balancerStops())));
+      broken.addAll(release.load.judge(release::bodies, outages, release.balancerStops()));
       assertEquals(List.of(), broken);
     } finally {
-      onBoth(this::remove);
+      remove();
     }
   }
 
@@ -167,32 +167,31 @@ class KubernetesTest {
             .collect(Collectors.toCollection(() -> EnumSet.noneOf(Step.class)));
   }
 
-  private void install() throws Exception {
+  /** Returns the address for applications. */
+  private String install() throws Exception {
     List<Program> programs =
         List.of(Program.javaSdk(), Program.javaRemoting(), Program.go("go", "go"));
-    onBoth(release -> {
-      release.prepare(
-          nodes.get(0), Stream.concat(programs.stream(), Stream.of(visitor(release))).toList());
-      addresses.put(release, release.install());
-      say(release.namespace + " is installed");
-      findStackTraces(release, "install");
-      for (Program program : programs) {
-        release.load.start(program, addresses.get(release));
-      }
-    });
+    release.prepare(nodes.get(0), Stream.concat(programs.stream(), Stream.of(visitor())).toList());
+    String address = release.install();
+    say(release.namespace + " is installed");
+    findStackTraces("install");
+    for (Program program : programs) {
+      release.load.start(program, address);
+    }
     awaitWork("install");
-    onBoth(this::consultDoctor);
+    consultDoctor();
+    return address;
   }
 
-  private void consultDoctor(Installation release) {
+  private void consultDoctor() {
     try {
       release.keelmq("keelmq-0").run(release.isProduction ? "doctor --production" : "doctor");
     } catch (ClusterFailure e) {
-      broken.add(release.namespace + ": " + e.getMessage());
+      broken.add(e.getMessage());
     }
   }
 
-  private void findStackTraces(Installation release, String after) throws IOException {
+  private void findStackTraces(String after) throws IOException {
     release
         .logs(after)
         .lines()
@@ -201,19 +200,18 @@ class KubernetesTest {
         .ifPresent(line -> broken.add("a stack trace after " + after + ": " + line));
   }
 
-  private static Program visitor(Installation release) throws Exception {
+  private Program visitor() throws Exception {
     return release.isProduction
         ? Program.go("outside", "go")
         : Program.go(SdkLoad.REMOTING_GO, SdkLoad.REMOTING_GO);
   }
 
-  private void useOtherAddresses(Installation release) throws Exception {
+  private void useOtherAddresses(String address) throws Exception {
     if (!release.isProduction) {
-      release.load.visit(visitor(release), "http://" + addresses.get(release));
+      release.load.visit(visitor(), "http://" + address);
       return;
     }
-    release.load.visit(
-        visitor(release), release.address(nodes.get(0)) + ":" + Installation.OUTSIDE_PORT);
+    release.load.visit(visitor(), release.address(nodes.get(0)) + ":" + Installation.OUTSIDE_PORT);
 
     Commands inBroker = release.kubectl.with("exec keelmq-1 -c keelmq --");
     assertEquals("/run/keelmq/tls/tls.key", inBroker.run("find /run/keelmq -name tls.key"));
@@ -224,32 +222,26 @@ class KubernetesTest {
   }
 
   /** The upgrade begins while the first node is drained, and must wait for it. */
-  private void upgradeBesideDrainedNode() {
+  private void upgradeBesideDrainedNode() throws IOException {
     String drained = nodes.get(0);
-    var waiting = new HashMap<Installation, String>();
-    releases.forEach(release -> waiting.put(release, release.brokerOn(drained)));
+    String waiting = release.brokerOn(drained);
     kubernetes.kubectl().run(DRAIN + drained);
-    var running = new ConcurrentHashMap<Installation, Map<String, String>>();
-    onBoth(release -> {
-      release.kubectl.run("delete job keelmq-setup --cascade=foreground");
-      running.put(release, others(release, waiting.get(release)));
-    });
-    CompletableFuture<Void> upgrades = startOnBoth(release -> restartAll(release, "second"));
-    onBoth(release -> {
-      release.awaitSetupLine("waiting for " + waiting.get(release) + " to become ready");
-      assertEquals(running.get(release), others(release, waiting.get(release)));
-    });
-    say("the upgrades wait for " + drained);
+    release.kubectl.run("delete job keelmq-setup --cascade=foreground");
+    Map<String, String> running = brokersBeside(waiting);
+    var upgrade = CompletableFuture.runAsync(() -> restartAll("second"));
+    release.awaitSetupLine("waiting for " + waiting + " to become ready");
+    assertEquals(running, brokersBeside(waiting));
+    say("the upgrade waits for " + drained);
     kubernetes.kubectl().run("uncordon " + drained);
-    upgrades.join();
-    onBoth(release -> findStackTraces(release, "upgrades"));
+    upgrade.join();
+    findStackTraces("upgrades");
   }
 
-  private static Map<String, String> others(Installation release, String broker) {
+  private Map<String, String> brokersBeside(String broker) {
     return release.pods("app=keelmq,statefulset.kubernetes.io/pod-name!=" + broker);
   }
 
-  private static void restartAll(Installation release, String mark) {
+  private void restartAll(String mark) {
     Map<String, String> before = release.pods(SERVERS);
 
     release.upgrade(
@@ -268,11 +260,11 @@ class KubernetesTest {
       kubernetes.kubectl().run("uncordon " + node);
       say("drained " + node);
     }
-    onBoth(Installation::awaitReady);
+    release.awaitReady();
   }
 
   /** The leader loses its volume. In production, the volumes get another size before. */
-  private void loseVolume(Installation release) {
+  private void loseVolume() {
     if (release.isProduction) {
       Map<String, String> before = release.pods(SERVERS);
       release.kubectl.run("delete statefulset keelmq --cascade=orphan");
@@ -293,38 +285,34 @@ class KubernetesTest {
     assertNotEquals(volume, fields.get(1));
   }
 
-  /** The machine of both leaders is silent until Kubernetes has noticed it. */
-  private void silenceLeaders() {
+  /** The leader's machine is silent until Kubernetes has noticed it. */
+  private void silenceLeader() throws IOException {
     String silent = nodes.get(2);
-    onBoth(release -> {
-      String broker = release.brokerOn(silent);
-      if (!release.leader().equals(broker)) {
-        release.keelmq("keelmq-0").run("cluster transfer --group g0 --to " + broker);
-      }
-    });
+    String broker = release.brokerOn(silent);
+    if (!release.leader().equals(broker)) {
+      release.keelmq("keelmq-0").run("cluster transfer --group g0 --to " + broker);
+    }
     long silencedMillis = System.currentTimeMillis();
     kubernetes.silence().run(silent);
     long afterMillis = System.currentTimeMillis();
     try {
       kubernetes.kubectl().run("wait --for condition=Ready=Unknown --timeout 5m node/" + silent);
-      onBoth(release -> {
-        say(release.namespace + " beside a silent node: " + release.load.progress(afterMillis));
-        Commands keelmq = release.keelmq(release.brokerOn(nodes.get(0)));
-        keelmq.run("topic create silence --timeout 1m");
-        keelmq.run("send --topic silence anchor --timeout 1m");
-      });
+      say("beside a silent node: " + release.load.progress(afterMillis));
+      Commands keelmq = release.keelmq(release.brokerOn(nodes.get(0)));
+      keelmq.run("topic create silence --timeout 1m");
+      keelmq.run("send --topic silence anchor --timeout 1m");
     } finally {
       kubernetes.resume().run(silent);
     }
     kubernetes.kubectl().run("wait --for condition=Ready --timeout 5m node/" + silent);
-    onBoth(Installation::awaitReady);
+    release.awaitReady();
     // The servers of that node have been without DNS, and their probes must not depend on it.
-    onBoth(release -> assertEquals(Set.of("0"), release.restartCounts()));
+    assertEquals(Set.of("0"), release.restartCounts());
     awaitWork("the node's return");
     outages.add(new Outage(silencedMillis, System.currentTimeMillis()));
   }
 
-  private void finishLoad(Installation release) {
+  private void finishLoad() {
     release.load.stopSending();
     // Go's SDK gets no checks for minutes after a broken connection.
     Commands keelmq = release.keelmq("keelmq-0");
@@ -336,7 +324,7 @@ class KubernetesTest {
   }
 
   /** All volumes are lost after the second backup, and an upgrade must not hide that. */
-  private void backUpAndRestore(Installation release) throws IOException {
+  private void backUpAndRestore() throws IOException {
     for (String job : List.of("full", "incremental")) {
       release.kubectl.run("create job --from cronjob/keelmq-backup " + job);
       release.kubectl.run("wait --for condition=Complete --timeout 5m job/" + job);
@@ -353,7 +341,7 @@ class KubernetesTest {
     await(
         () -> release.keelmq("keelmq-0").outcome("cluster status --group g0"),
         status -> status.contains("uninitialized"));
-    say(release.namespace + " has refused to create an empty cluster");
+    say("the chart has refused to create an empty cluster");
 
     release.uninstall();
     release.install("--set=restore.claim=backups");
@@ -362,48 +350,23 @@ class KubernetesTest {
         release.isProduction ? 2 : 1,
         groups.lines().filter(line -> line.contains("keelmq-0,keelmq-1,keelmq-2")).count(),
         groups);
-    findStackTraces(release, "restore");
+    findStackTraces("restore");
   }
 
-  private void remove(Installation release) throws IOException {
+  /** Leaves the nodes, their ports and their CPUs to the next release, also after a failure. */
+  private void remove() throws IOException {
     release.load.close();
     release.load.logFailures();
     release.logs("end");
-    if (kubernetes.engine().isEmpty()) {
-      release.kubectl.run("delete namespace --ignore-not-found " + release.namespace);
-    }
+    kubernetes.kubectl().run("uncordon " + String.join(" ", nodes));
+    release.kubectl.run("delete namespace --ignore-not-found " + release.namespace);
   }
 
-  private void awaitWork(String after) {
+  private void awaitWork(String after) throws IOException {
     long nowMillis = System.currentTimeMillis();
-    onBoth(release -> {
-      release.load.awaitWork(nowMillis);
-      release.load.logFailures();
-      say(release.namespace + " after " + after + ": " + release.load.progress(nowMillis));
-    });
-  }
-
-  private void onBoth(Action action) {
-    startOnBoth(action).join();
-  }
-
-  private CompletableFuture<Void> startOnBoth(Action action) {
-    return CompletableFuture.allOf(
-        releases.stream()
-            .map(release ->
-                CompletableFuture.runAsync(
-                    () -> run(action, release), task -> new Thread(task).start()))
-            .toArray(CompletableFuture<?>[]::new));
-  }
-
-  private void run(Action action, Installation release) {
-    try {
-      action.on(release);
-    } catch (Exception | AssertionError e) {
-      // Only the first failure of the two releases ends the test.
-      say(release.namespace + " has failed: " + e);
-      throw new CompletionException(release.namespace, e);
-    }
+    release.load.awaitWork(nowMillis);
+    release.load.logFailures();
+    say("after " + after + ": " + release.load.progress(nowMillis));
   }
 
   private void say(String text) {
