@@ -27,9 +27,17 @@ public final class SnapshotFiles {
    */
   public static int checksum(Path file, long bytes, BooleanSupplier stopped) throws IOException {
     var crc = new CRC32C();
+    addTo(crc, file, 0, bytes, stopped);
+    return (int) crc.getValue();
+  }
+
+  /** Continues a {@link #checksum} that has the first {@code fromBytes} of the file. */
+  public static void addTo(
+      CRC32C crc, Path file, long fromBytes, long bytes, BooleanSupplier stopped)
+      throws IOException {
     try (var channel = FileChannel.open(file, StandardOpenOption.READ)) {
       var chunk = ByteBuffer.allocate((int) Math.max(1, Math.min(CHUNK_BYTES, bytes)));
-      for (long at = 0; at < bytes; ) {
+      for (long at = fromBytes; at < bytes; ) {
         if (stopped.getAsBoolean()) {
           throw new IOException("stopped while reading " + file);
         }
@@ -43,7 +51,6 @@ public final class SnapshotFiles {
         at += read;
       }
     }
-    return (int) crc.getValue();
   }
 
   /**

@@ -68,6 +68,7 @@ public final class Snapshots {
   private final RaftSnapshotStorage storage;
   private final SnapshotCounters counters;
   private final Executor background;
+  private final TailChecksum tail = new TailChecksum();
 
   private volatile boolean stopped;
   private volatile boolean loading;
@@ -218,7 +219,7 @@ public final class Snapshots {
       var files = new ArrayList<SnapshotFile>();
       files.add(whole(folder, folder.resolve(SnapshotFile.ABOUT)));
       for (LinkedSegment segment : segments) {
-        list(folder, segment, files);
+        list(folder, about.index(), segment, files);
       }
       try (DirectoryStream<Path> rows =
           Files.newDirectoryStream(folder.resolve(SnapshotFile.ROWS))) {
@@ -252,11 +253,16 @@ public final class Snapshots {
     }
   }
 
-  private void list(Path folder, LinkedSegment segment, List<SnapshotFile> files)
+  private void list(Path folder, long index, LinkedSegment segment, List<SnapshotFile> files)
       throws IOException {
     String name = SnapshotFile.LOG + "/" + segment.file().getFileName();
     if (segment.sealed().isEmpty()) {
-      int checksum = SnapshotFiles.checksum(segment.file(), segment.bytes(), () -> stopped);
+      int checksum =
+          tail.of(
+              segment.file(),
+              segment.bytes(),
+              storage.folderOf(index).resolve(name),
+              () -> stopped);
       files.add(new SnapshotFile(name, segment.bytes(), checksum, Optional.empty()));
       return;
     }
