@@ -2,11 +2,13 @@ package io.keelmq.broker.archive;
 
 import io.keelmq.broker.memory.MemoryShare;
 import io.keelmq.broker.state.model.BodyAddress;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 
 /**
@@ -31,7 +33,7 @@ final class ArchiveCache {
   private final Lru<Part, IndexPage> pages;
   private final Lru<Part, Cached> chunks;
   private final Lru<BlockKey, byte[]> blocks;
-  private final Map<ArchiveObject, Map<Part, Cached>> chunksOfObjects = new HashMap<>();
+  private final Map<ArchiveObject, SequencedMap<Part, Cached>> chunksOfObjects = new HashMap<>();
 
   /** The sizes of the chunks that were requested ahead, and are not read yet. */
   private final Map<Part, Integer> ahead = new HashMap<>();
@@ -87,13 +89,16 @@ final class ArchiveCache {
     account();
   }
 
-  /** Looks for a body in the cached chunks of an object. */
+  /** Looks for a body in the cached chunks of an object, first in those that were used last. */
   synchronized Optional<Hit> find(ArchiveObject object, BodyAddress address, int bytes) {
-    for (var entry : chunksOfObjects.getOrDefault(object, Map.of()).entrySet()) {
+    SequencedMap<Part, Cached> ofObject =
+        chunksOfObjects.getOrDefault(object, Collections.emptyNavigableMap());
+    for (var entry : ofObject.sequencedEntrySet().reversed()) {
       Cached cached = entry.getValue();
       Optional<Chunk.Body> body = cached.chunk().find(address, bytes);
       if (body.isPresent()) {
         Part part = entry.getKey();
+        ofObject.putLast(part, cached);
         chunks.get(part);
         endAhead(part);
         boolean isFirst = cached.queuesRead().add(body.get().queue());

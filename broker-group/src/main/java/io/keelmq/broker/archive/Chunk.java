@@ -82,15 +82,20 @@ final class Chunk {
   }
 
   byte[] inflate(int number) throws ArchiveException {
+    return inflate(number, new byte[0]);
+  }
+
+  /** Returns {@code buffer} with the block at its start, or a new array if that is too short. */
+  byte[] inflate(int number, byte[] buffer) throws ArchiveException {
     Block block = blocks.get(number);
-    var plain = new byte[block.plainBytes()];
+    byte[] plain = buffer.length >= block.plainBytes() ? buffer : new byte[block.plainBytes()];
     try {
       long bytes =
           Zstd.decompressByteArray(
-              plain, 0, plain.length, content, block.position(), block.storedBytes());
-      if (bytes != plain.length) {
+              plain, 0, block.plainBytes(), content, block.position(), block.storedBytes());
+      if (bytes != block.plainBytes()) {
         throw ArchiveException.damaged(
-            objectName, "a block has %d bytes, expected %d".formatted(bytes, plain.length));
+            objectName, "a block has %d bytes, expected %d".formatted(bytes, block.plainBytes()));
       }
       return plain;
     } catch (ZstdException e) {

@@ -1,6 +1,7 @@
 package io.keelmq.broker.archive;
 
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdCompressCtx;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.CodedOutputStream;
 import io.keelmq.broker.state.model.BodyAddress;
@@ -14,7 +15,7 @@ import java.util.List;
  * Collects bodies into one {@link Chunk} after the other, and decides where each ends. It keeps its
  * buffers, because collections of garbage would delay sends. For one thread.
  */
-final class ChunkBuilder {
+final class ChunkBuilder implements AutoCloseable {
   /** A reader inflates a whole block for one body. */
   private static final int BLOCK_BYTES = 64 << 10;
 
@@ -31,6 +32,7 @@ final class ChunkBuilder {
 
   private record Section(QueueKey queue, List<Body> bodies) {}
 
+  private final ZstdCompressCtx zstd = new ZstdCompressCtx().setLevel(ZSTD_LEVEL);
   private final ByteArrayOutputStream content = new ByteArrayOutputStream();
   private final List<Section> sections = new ArrayList<>();
   private byte[] block = {};
@@ -89,6 +91,11 @@ final class ChunkBuilder {
     return new Footer.ChunkEntry(extent, first, last);
   }
 
+  @Override
+  public void close() {
+    zstd.close();
+  }
+
   private void endBlock() throws IOException {
     CodedOutputStream out = CodedOutputStream.newInstance(content);
     out.writeUInt32NoTag(sections.size());
@@ -106,9 +113,7 @@ final class ChunkBuilder {
     compressed =
         Bytes.ensureCapacity(compressed, (int) Zstd.compressBound(blockBytes), BLOCK_BYTES);
     int storedBytes =
-        (int)
-            Zstd.compressByteArray(
-                compressed, 0, compressed.length, block, 0, blockBytes, ZSTD_LEVEL);
+        zstd.compressByteArray(compressed, 0, compressed.length, block, 0, blockBytes);
     out.writeUInt32NoTag(storedBytes);
     out.writeRawBytes(compressed, 0, storedBytes);
     out.flush();

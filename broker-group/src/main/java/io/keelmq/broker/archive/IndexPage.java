@@ -6,6 +6,8 @@ import io.keelmq.broker.state.model.BodyAddress;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.OptionalInt;
 
@@ -13,13 +15,31 @@ import java.util.OptionalInt;
 final class IndexPage {
   static final int MAX_ENTRIES = 512;
 
+  /** A lookup decodes at most so many entries. The check of an object looks up every body. */
+  private static final int ENTRIES_PER_MARK = 32;
+
+  /** Where an entry begins, with the log index and the end of the body before it. */
+  private record Mark(int offset, long index, int end) {}
+
   private final byte[] content;
+  private final List<Mark> marks = new ArrayList<>();
+  private final List<BodyAddress> markedAddresses = new ArrayList<>();
 
   /**
    * @param content has passed its checksum
    */
   IndexPage(byte[] content) {
     this.content = content;
+    var mark = new Mark(0, 0, 0);
+    var entries = new Entries(mark);
+    for (int number = 0; entries.next(); number++) {
+      if (number % ENTRIES_PER_MARK == 0) {
+        marks.add(mark);
+        markedAddresses.add(new BodyAddress(entries.index, entries.position));
+      }
+      mark =
+          new Mark(entries.in.getTotalBytesRead(), entries.index, entries.position + entries.bytes);
+    }
   }
 
   static byte[] encode(List<IndexEntry> entries) throws IOException {
@@ -42,28 +62,52 @@ final class IndexPage {
 
   /** The chunk that has at least this many bytes at the address. */
   OptionalInt chunkOf(BodyAddress address, int wantedBytes) {
-    CodedInputStream in = CodedInputStream.newInstance(content);
-    long index = 0;
-    int end = 0;
-    try {
-      while (!in.isAtEnd() && index <= address.logIndex()) {
-        long step = in.readUInt64();
-        int position = in.readSInt32() + (step == 0 ? end : 0);
-        int bytes = in.readUInt32();
-        int chunk = in.readUInt32();
-        index += step;
-        end = position + bytes;
-        if (index == address.logIndex() && position == address.position()) {
-          return bytes >= wantedBytes ? OptionalInt.of(chunk) : OptionalInt.empty();
-        }
-      }
+    int found = Collections.binarySearch(markedAddresses, address, IndexEntry.ADDRESS_ORDER);
+    if (found == -1) {
       return OptionalInt.empty();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
+    var entries = new Entries(marks.get(found >= 0 ? found : -found - 2));
+    for (int left = ENTRIES_PER_MARK; left > 0 && entries.next(); left--) {
+      if (entries.index == address.logIndex() && entries.position == address.position()) {
+        return entries.bytes >= wantedBytes ? OptionalInt.of(entries.chunk) : OptionalInt.empty();
+      }
+    }
+    return OptionalInt.empty();
   }
 
   long heapBytes() {
-    return 128L + content.length;
+    return 128L + content.length + 64L * marks.size();
+  }
+
+  /** Decodes entries, each of which is relative to the one before it. */
+  private final class Entries {
+    private final CodedInputStream in;
+    long index;
+    int position;
+    int bytes;
+    int chunk;
+
+    Entries(Mark from) {
+      in = CodedInputStream.newInstance(content, from.offset(), content.length - from.offset());
+      index = from.index();
+      position = from.end();
+    }
+
+    /** Returns false at the end of the page. */
+    boolean next() {
+      try {
+        if (in.isAtEnd()) {
+          return false;
+        }
+        long step = in.readUInt64();
+        index += step;
+        position = in.readSInt32() + (step == 0 ? position + bytes : 0);
+        bytes = in.readUInt32();
+        chunk = in.readUInt32();
+        return true;
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
   }
 }

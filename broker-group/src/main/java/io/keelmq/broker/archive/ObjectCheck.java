@@ -12,7 +12,8 @@ public final class ObjectCheck {
    * Fetches every byte, compares all checksums, inflates all blocks, and looks up every body in the
    * index. Blocks. It holds the index and a few MiB in memory.
    *
-   * @param bodies gets each body, in the order in which they were written
+   * @param bodies gets each body, in the order in which they were written. Its bytes are valid only
+   *     during the call
    * @return the index that it has fetched
    */
   public static ObjectIndex verify(
@@ -20,14 +21,14 @@ public final class ObjectCheck {
       throws ArchiveException {
     ObjectIndex index = ObjectIndex.fetch(store, object);
     var scan = new ObjectScan(store, object);
+    byte[] plain = {};
     for (Footer.ChunkEntry entry : index.footer().chunks()) {
       Chunk chunk = Chunk.decode(object.name(), scan.read(entry.extent()));
       int block = -1;
-      byte[] plain = {};
       for (Chunk.Body body : chunk.bodies()) {
         if (body.block() != block) {
           block = body.block();
-          plain = chunk.inflate(block);
+          plain = chunk.inflate(block, plain);
         }
         if (!index.contains(body.address(), body.bytes())) {
           throw ArchiveException.damaged(object.name(), "its index lacks " + body.address());

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
-/** All addresses of an object. It takes about 6 bytes of heap for each. Immutable. */
+/** All addresses of an object. It takes about 8 bytes of heap for each. Immutable. */
 public final class ObjectIndex {
   private final Footer footer;
   private final List<IndexPage> pages = new ArrayList<>();

@@ -90,7 +90,8 @@ public final class ObjectWriter implements Closeable {
   /** Deletes the file. */
   @Override
   public void close() throws IOException {
-    try (index;
+    try (chunk;
+        index;
         out) {
       Files.deleteIfExists(file);
     }

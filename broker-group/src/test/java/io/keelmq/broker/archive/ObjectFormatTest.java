@@ -123,7 +123,11 @@ class ObjectFormatTest {
 
   private void assertHas(List<SampleRun> runs, ArchiveObject object) throws IOException {
     var found = new ArrayList<Map.Entry<BodyAddress, ByteBuffer>>();
-    ObjectCheck.verify(store, object, (address, body) -> found.add(Map.entry(address, body)));
+    ObjectCheck.verify(
+        store,
+        object,
+        (address, body) ->
+            found.add(Map.entry(address, ByteBuffer.allocate(body.remaining()).put(body).flip())));
     assertEquals(
         SampleRun.sorted(runs).stream().map(run -> Map.entry(run.address(), run.body())).toList(),
         found);

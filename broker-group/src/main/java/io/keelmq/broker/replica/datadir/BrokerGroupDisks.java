@@ -66,9 +66,10 @@ public final class BrokerGroupDisks {
             .formatted(low.size(), all, String.join(",", low)));
   }
 
-  /** Whether the leader or any other voter is low on disk. */
+  /** Whether the leader or any other voter is low on disk. Fast. */
   public boolean isAnyLow() {
-    return own.isLow() || others.get().stream().anyMatch(this::reportedLately);
+    return own.isLow()
+        || (!heard.isEmpty() && others.get().stream().anyMatch(this::reportedLately));
   }
 
   private boolean reportedLately(String node) {

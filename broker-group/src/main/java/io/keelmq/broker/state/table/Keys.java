@@ -162,12 +162,12 @@ public final class Keys {
     return table == Table.META && key[0] == 'D';
   }
 
-  /** Whether the row is a topic, a consumer group or the feature level. */
+  /** Whether the row is a topic, a consumer group, the feature level or the archive's version. */
   public static boolean isOfSettings(Table table, byte[] key) {
     return key.length > 0
         && (table == Table.CATALOG
             ? key[0] == 'T' || key[0] == 't' || key[0] == 'G' || key[0] == 'g'
-            : table == Table.META && key[0] == 'L');
+            : table == Table.META && (key[0] == 'L' || key[0] == 'B'));
   }
 
   /**
