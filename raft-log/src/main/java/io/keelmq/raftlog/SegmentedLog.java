@@ -2,9 +2,11 @@ package io.keelmq.raftlog;
 
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.raftlog.disk.DiskException;
+import io.keelmq.raftlog.disk.DiskFile;
 import io.keelmq.raftlog.disk.LogInUseException;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
@@ -32,6 +35,8 @@ import org.slf4j.LoggerFactory;
 public final class SegmentedLog implements Closeable {
 
   private static final Logger LOG = LoggerFactory.getLogger(SegmentedLog.class);
+
+  private static final int LOADED_PIECE_BYTES = 128 << 10;
 
   private final SegmentedLogOptions options;
   private final SegmentFiles files;
@@ -365,6 +370,30 @@ public final class SegmentedLog implements Closeable {
         .filter(SealedSegment.class::isInstance)
         .map(segment -> ((SealedSegment) segment).summary(files.sidecar(segment.baseIndex())))
         .toList();
+  }
+
+  /**
+   * Reads the sealed segments of some entries in file order, for a caller that will read most of
+   * them in another order. From a cold disk, those reads would each be a request of their own, and
+   * delay the forces. Failures are left to those reads.
+   *
+   * @param toIndex exclusive
+   * @param progress gets the bytes of each read
+   */
+  public void loadIntoPageCache(long fromIndex, long toIndex, IntConsumer progress) {
+    var piece = ByteBuffer.allocate(LOADED_PIECE_BYTES);
+    for (SegmentSummary segment : sealedSegments()) {
+      if (segment.lastIndex() < fromIndex || segment.baseIndex() >= toIndex) {
+        continue;
+      }
+      try (DiskFile file = disk.open(segment.file())) {
+        for (long at = 0; at < segment.bytes(); at += LOADED_PIECE_BYTES) {
+          progress.accept(file.read(piece.clear(), at));
+        }
+      } catch (IOException e) {
+        LOG.debug("{} was not loaded", segment.file(), e);
+      }
+    }
   }
 
   /**

@@ -16,6 +16,7 @@ import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -62,6 +63,17 @@ class SegmentedLogTest {
     assertTrue(LongStream.rangeClosed(1, 10).allMatch(i -> holds(log, i, 7)));
     assertTrue(fs.files().containsAll(Set.of(segment(1), sidecar(1), segment(4), segment(10))));
     assertFalse(fs.files().contains(sidecar(10)));
+  }
+
+  @Test
+  void loadsTheSealedSegmentsOfARangeAndNoOthers() {
+    var log = TestLogs.open(fs);
+    log.append(records(1, 10, 7));
+    var loaded = new ArrayList<Long>();
+
+    log.loadIntoPageCache(5, 7, bytes -> loaded.add((long) bytes));
+
+    assertEquals(List.of(log.sealedSegments().get(1).bytes()), loaded);
   }
 
   @Test

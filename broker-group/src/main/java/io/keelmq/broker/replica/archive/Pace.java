@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
  */
 final class Pace {
   private static final Duration TURN = Duration.ofMillis(1);
-  private static final Duration REST = Duration.ofMillis(3);
+  private static final Duration REST = Duration.ofMillis(7);
 
   /**
    * The leader goes over each body four times. So its rests leave the archive at least twice as

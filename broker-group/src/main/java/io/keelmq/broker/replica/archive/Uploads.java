@@ -89,6 +89,7 @@ record Uploads(Group group, ArchiveChecks checks, Pace pace) {
             .sum();
     var visitedBytes = new AtomicLong();
     group.requireLeadership();
+    group.log().loadIntoPageCache(fromIndex, toIndex, bytes -> pace.passed(0));
     Path file = Files.createDirectories(group.work()).resolve(Path.of(name).getFileName());
     try (ObjectWriter writer = ObjectWriter.create(file)) {
       group

@@ -19,8 +19,8 @@ class PaceTest {
       new Pace(() -> nanos, time -> nanos += time.toNanos(), this::appended, () -> isUrgent);
 
   @Test
-  void aBacklogTakesAQuarterOfTheTime() {
-    assertEquals(4, secondsOfStep(), 0.01);
+  void aBacklogTakesAnEighthOfTheTime() {
+    assertEquals(8, secondsOfStep(), 0.01);
   }
 
   @Test
@@ -34,7 +34,7 @@ class PaceTest {
   void whatWasAppendedBeforeAStepDoesNotHurryIt() {
     appendedAtOnce = 1L << 30;
 
-    assertEquals(4, secondsOfStep(), 0.01);
+    assertEquals(8, secondsOfStep(), 0.01);
   }
 
   @Test
