@@ -37,6 +37,7 @@ import io.keelmq.broker.state.offsets.OffsetWithdrawals;
 import io.keelmq.broker.state.offsets.QueueLocks;
 import io.keelmq.broker.state.offsets.Retries;
 import io.keelmq.broker.state.rows.ArchiveRows;
+import io.keelmq.broker.state.rows.BackupHolds;
 import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
@@ -44,6 +45,7 @@ import io.keelmq.broker.state.rows.Deadlines.Deadline;
 import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LeaseSweeps;
 import io.keelmq.broker.state.rows.Rows;
+import io.keelmq.broker.state.rows.StoreRow;
 import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.rows.Timers;
 import io.keelmq.broker.state.sends.LiteSends;
@@ -402,6 +404,8 @@ public final class BrokerState {
       case RELOCATE_BODIES ->
           relocations.apply(entry, command.getRelocateBodies(), placed.bodyPositions());
       case CHANGE_ARCHIVE -> ArchiveRows.change(tables, entry, command.getChangeArchive());
+      case RECORD_STORE -> StoreRow.replace(tables, command.getRecordStore().getRecord());
+      case KEEP_OBJECTS -> BackupHolds.change(tables, command.getKeepObjects());
       case TRIM_QUEUES -> trim(entry, command.getTrimQueues());
       case RECORD_MEMBERS,
           JOIN_REPLICA,

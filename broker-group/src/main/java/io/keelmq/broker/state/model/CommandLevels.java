@@ -68,6 +68,8 @@ public final class CommandLevels {
       case SET_MEMBER_FILTERS, HAND_OVER -> Feature.HAND_OVERS.level();
       case WITHDRAW_MESSAGE -> Feature.WITHDRAWN_MESSAGES.level();
       case CHANGE_ARCHIVE -> Feature.ARCHIVE.level();
+      case RECORD_STORE -> Feature.PROVED_STORE.level();
+      case KEEP_OBJECTS -> Feature.BACKUP_HOLDS.level();
       case BIND_NAMESPACE -> Feature.NAMESPACE_BINDINGS.level();
 
       // The level of the other commands depends on their content.

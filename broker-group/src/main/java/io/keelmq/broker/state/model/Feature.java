@@ -186,7 +186,16 @@ public enum Feature {
   /** A lease group can prefer its consumers with a filter to those without one. */
   CANARY_GROUPS(7),
   /** The bodies of old messages are in an object store, and the rows list its objects. */
-  ARCHIVE(7);
+  ARCHIVE(7),
+
+  /**
+   * The rows say how the archive's store proves that it is the right one, and how far a majority
+   * has read it.
+   */
+  PROVED_STORE(8),
+
+  /** A backup keeps its objects in the archive. */
+  BACKUP_HOLDS(8);
 
   private final int level;
 

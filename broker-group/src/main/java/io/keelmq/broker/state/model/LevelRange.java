@@ -15,7 +15,7 @@ public record LevelRange(int least, int most) {
   public static final int SERVED = 6;
 
   /** The highest level that this version supports. */
-  public static final int NEWEST = 7;
+  public static final int NEWEST = 8;
 
   /** The levels that this version supports. */
   public static final LevelRange OF_THIS_VERSION = new LevelRange(FIRST, NEWEST);

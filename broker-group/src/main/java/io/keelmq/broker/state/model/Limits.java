@@ -315,6 +315,12 @@ public final class Limits {
 
   public static final int MAX_OBJECT_NAME_CHARS = 512;
 
+  /** The rows have the last token of this many writers to the archive's store. */
+  public static final int MAX_OWNER_TOKENS = 64;
+
+  /** The maximum number of holds of backups in a broker group. */
+  public static final int MAX_BACKUP_HOLDS = 32_768;
+
   /** The maximum number of rows that one command reads or changes when it deletes old rows. */
   public static final int SWEEP_ROWS = 400;
 

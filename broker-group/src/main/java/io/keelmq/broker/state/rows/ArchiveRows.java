@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.rows;
 
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
@@ -31,8 +32,10 @@ public record ArchiveRows(TableReads tables) {
    * An object that no row needs.
    *
    * @param sinceMillis in log time
+   * @param lastVersion the last version of the archive that had it; -1 if it was retired below
+   *     feature level 8
    */
-  public record Retired(String name, long storedBytes, long sinceMillis) {}
+  public record Retired(String name, long storedBytes, long sinceMillis, long lastVersion) {}
 
   public Head head() {
     return tables
@@ -72,11 +75,11 @@ public record ArchiveRows(TableReads tables) {
 
     command.getForgetList().forEach(name -> tables.delete(Table.META, Keys.retiredObject(name)));
     for (long fromIndex : command.getRetireList()) {
-      rows.objectOf(fromIndex).ifPresent(object -> retire(tables, entry, object));
+      rows.objectOf(fromIndex).ifPresent(object -> retire(tables, entry, head, object));
     }
     ArchivedObject added = command.getAdd();
     if (command.hasAdd()) {
-      rows.objectOf(added.getFromIndex()).ifPresent(object -> retire(tables, entry, object));
+      rows.objectOf(added.getFromIndex()).ifPresent(object -> retire(tables, entry, head, object));
       tables.put(Table.META, Keys.archivedObject(added.getToIndex()), row(added));
     }
     long endIndex = Math.max(head.endIndex(), added.getToIndex());
@@ -118,16 +121,17 @@ public record ArchiveRows(TableReads tables) {
             .isPresent();
   }
 
-  private static boolean isName(String name) {
+  static boolean isName(String name) {
     return !name.isEmpty() && name.length() <= Limits.MAX_OBJECT_NAME_CHARS;
   }
 
-  private static void retire(Tables tables, LogEntryInfo entry, ArchivedObject object) {
+  private static void retire(Tables tables, LogEntryInfo entry, Head head, ArchivedObject object) {
+    var row = new RowWriter(24).int64(object.getStoredBytes()).int64(entry.timeMillis());
+    if (FeatureLevels.allows(tables, Feature.BACKUP_HOLDS)) {
+      row.int64(head.version());
+    }
     tables.delete(Table.META, Keys.archivedObject(object.getToIndex()));
-    tables.put(
-        Table.META,
-        Keys.retiredObject(object.getName()),
-        new RowWriter(16).int64(object.getStoredBytes()).int64(entry.timeMillis()).done());
+    tables.put(Table.META, Keys.retiredObject(object.getName()), row.done());
   }
 
   private static byte[] row(ArchivedObject object) {
@@ -156,6 +160,10 @@ public record ArchiveRows(TableReads tables) {
 
   private static Retired retired(TableReads.Row row) {
     var in = new RowReader(row.value());
-    return new Retired(new RowReader(row.key()).skip(1).text(), in.int64(), in.int64());
+    return new Retired(
+        new RowReader(row.key()).skip(1).text(),
+        in.int64(),
+        in.int64(),
+        in.hasMore() ? in.int64() : -1);
   }
 }

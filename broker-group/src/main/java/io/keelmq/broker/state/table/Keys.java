@@ -19,7 +19,10 @@ import java.util.Arrays;
  *            M name                           a limit that an operator has set
  *            B                                the archive: its version, and the index at which it ends
  *            O end index                      an object of the archive
- *            R name                           a retired object: its size, and since when
+ *            R name                           a retired object: its size, since when, and its last version
+ *            S                                what the group knows about the archive's store
+ *            H folder, backup id              the hold of a backup on objects
+ *            h                                the number of those
  * CATALOG    T topic name                     topic
  *            t topic id                       topic name
  *            Q topic id, queue                first offset, end offset, last run
@@ -152,6 +155,14 @@ public final class Keys {
 
   public static byte[] retiredObject(String name) {
     return new RowWriter(3 + name.length()).int8('R').text(name).done();
+  }
+
+  public static byte[] store() {
+    return new byte[] {'S'};
+  }
+
+  public static byte[] backupHold(String folder, String backupId) {
+    return new RowWriter(64).int8('H').text(folder).text(backupId).done();
   }
 
   public static byte[] digest(long index) {

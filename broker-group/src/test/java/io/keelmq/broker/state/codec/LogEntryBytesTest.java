@@ -39,6 +39,7 @@ import io.keelmq.v1.log.ArchivedObject;
 import io.keelmq.v1.log.ChangeArchive;
 import io.keelmq.v1.log.GrantLeases;
 import io.keelmq.v1.log.JoinReplica;
+import io.keelmq.v1.log.KeepObjects;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.LogEntryHeader;
 import io.keelmq.v1.log.LogOffsets;
@@ -46,9 +47,11 @@ import io.keelmq.v1.log.PlaceTopic;
 import io.keelmq.v1.log.PutTopic;
 import io.keelmq.v1.log.RaiseFeatureLevel;
 import io.keelmq.v1.log.RecordMembers;
+import io.keelmq.v1.log.RecordStore;
 import io.keelmq.v1.log.RunHeader;
 import io.keelmq.v1.log.SendMessages;
 import io.keelmq.v1.log.SettleLeases;
+import io.keelmq.v1.log.StoreRecord;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -118,6 +121,8 @@ class LogEntryBytesTest {
                   .setAdd(ArchivedObject.newBuilder().setName("a").setToIndex(9).setChecksum(-1))
                   .addRetire(0)
                   .addForget("b")),
+          Commands.of(RecordStore.newBuilder().setRecord(StoreRecord.newBuilder().setMarker(-1))),
+          Commands.of(KeepObjects.newBuilder().setExpectedUntilMillis(0)),
           LiteScript.createTopic(1, 2),
           LiteScript.alterExpiry(0),
           LiteScript.createGroup("g", new LiteBinding("t", true, false, 7, true, false), 3),
