@@ -259,7 +259,7 @@ public enum Failpoint {
   LOG_FREED,
 
   // ---- archive
-  /** An object is complete in a temporary file; the store has none of it. */
+  /** An upload has all bodies, and is not finished; the store may have parts of it. */
   ARCHIVE_WRITTEN,
   /** The store has the object, which is not verified. */
   ARCHIVE_UPLOADED,

@@ -1,20 +1,24 @@
 package io.keelmq.broker.archive;
 
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
-import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
 import com.google.common.collect.Comparators;
 import io.keelmq.common.Fsync;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Objects as files below a folder that all brokers share. Thread-safe.
@@ -23,6 +27,8 @@ import java.util.stream.Stream;
  * and its objects would exist on one machine only.
  */
 public final class FileStore implements ObjectStore {
+  private static final Logger LOG = LoggerFactory.getLogger(FileStore.class);
+
   private static final String UNFINISHED = ".part";
 
   private final Path root;
@@ -32,24 +38,28 @@ public final class FileStore implements ObjectStore {
   }
 
   @Override
-  public void put(String name, Path file) throws ArchiveException {
-    Path target = path(name);
-    Path unfinished = path(name + UNFINISHED);
+  public Upload upload(String name) throws ArchiveException {
+    // Two brokers may write one name at the same time.
+    Path unfinished =
+        path("%s.%016x%s".formatted(name, ThreadLocalRandom.current().nextLong(), UNFINISHED));
     requireRoot();
     try {
-      Files.createDirectories(target.getParent());
-      try {
-        Files.copy(file, unfinished, REPLACE_EXISTING);
-        Fsync.force(unfinished);
-        Files.move(unfinished, target, ATOMIC_MOVE);
-      } finally {
-        Files.deleteIfExists(unfinished);
-      }
-      for (Path child = target; !child.equals(root); child = child.getParent()) {
-        Fsync.force(child.getParent());
-      }
+      Files.createDirectories(unfinished.getParent());
+      return new FileUpload(name, unfinished, new FileOutputStream(unfinished.toFile()));
     } catch (IOException e) {
       throw failed("write", name, e);
+    }
+  }
+
+  @Override
+  public long size(String name) throws ArchiveException {
+    try {
+      return Files.size(path(name));
+    } catch (NoSuchFileException e) {
+      requireRoot();
+      throw ArchiveException.missing(name);
+    } catch (IOException e) {
+      throw failed("read", name, e);
     }
   }
 
@@ -113,5 +123,49 @@ public final class FileStore implements ObjectStore {
   private ArchiveException failed(String verb, String name, Exception cause) {
     return ArchiveException.unavailable(
         "cannot %s %s: %s".formatted(verb, path(name), cause), cause);
+  }
+
+  private final class FileUpload implements Upload {
+    private final String name;
+    private final Path unfinished;
+    private final FileOutputStream out;
+
+    FileUpload(String name, Path unfinished, FileOutputStream out) {
+      this.name = name;
+      this.unfinished = unfinished;
+      this.out = out;
+    }
+
+    @Override
+    public void write(byte[] bytes) throws ArchiveException {
+      try {
+        out.write(bytes);
+      } catch (IOException e) {
+        throw failed("write", name, e);
+      }
+    }
+
+    @Override
+    public void finish() throws ArchiveException {
+      try {
+        out.getFD().sync();
+        out.close();
+        Files.move(unfinished, path(name), ATOMIC_MOVE);
+        for (Path child = path(name); !child.equals(root); child = child.getParent()) {
+          Fsync.force(child.getParent());
+        }
+      } catch (IOException e) {
+        throw failed("write", name, e);
+      }
+    }
+
+    @Override
+    public void close() {
+      try (out) {
+        Files.deleteIfExists(unfinished);
+      } catch (IOException e) {
+        LOG.debug("an unfinished upload stays, file={}", unfinished, e);
+      }
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.keelmq.broker.archive;
 
+import com.google.common.collect.AbstractIterator;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import io.keelmq.broker.state.model.BodyAddress;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalInt;
 
@@ -31,7 +33,7 @@ final class IndexPage {
   IndexPage(byte[] content) {
     this.content = content;
     var mark = new Mark(0, 0, 0);
-    var entries = new Entries(mark);
+    var entries = new Entries(content, mark);
     for (int number = 0; entries.next(); number++) {
       if (number % ENTRIES_PER_MARK == 0) {
         marks.add(mark);
@@ -60,13 +62,26 @@ final class IndexPage {
     return bytes.toByteArray();
   }
 
+  static Iterator<IndexEntry> decode(byte[] content) {
+    var entries = new Entries(content, new Mark(0, 0, 0));
+    return new AbstractIterator<>() {
+      @Override
+      protected IndexEntry computeNext() {
+        return entries.next()
+            ? new IndexEntry(
+                new BodyAddress(entries.index, entries.position), entries.bytes, entries.chunk)
+            : endOfData();
+      }
+    };
+  }
+
   /** The chunk that has at least this many bytes at the address. */
   OptionalInt chunkOf(BodyAddress address, int wantedBytes) {
     int found = Collections.binarySearch(markedAddresses, address, IndexEntry.ADDRESS_ORDER);
     if (found == -1) {
       return OptionalInt.empty();
     }
-    var entries = new Entries(marks.get(found >= 0 ? found : -found - 2));
+    var entries = new Entries(content, marks.get(found >= 0 ? found : -found - 2));
     for (int left = ENTRIES_PER_MARK; left > 0 && entries.next(); left--) {
       if (entries.index == address.logIndex() && entries.position == address.position()) {
         return entries.bytes >= wantedBytes ? OptionalInt.of(entries.chunk) : OptionalInt.empty();
@@ -80,14 +95,14 @@ final class IndexPage {
   }
 
   /** Decodes entries, each of which is relative to the one before it. */
-  private final class Entries {
+  private static final class Entries {
     private final CodedInputStream in;
     long index;
     int position;
     int bytes;
     int chunk;
 
-    Entries(Mark from) {
+    Entries(byte[] content, Mark from) {
       in = CodedInputStream.newInstance(content, from.offset(), content.length - from.offset());
       index = from.index();
       position = from.end();

@@ -1,55 +1,36 @@
 package io.keelmq.broker.archive;
 
 import io.keelmq.broker.state.model.BodyAddress;
-import java.io.Closeable;
-import java.io.FileOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 
 /**
- * Writes one object into a local file, which {@link ObjectStore#put} can then store. It takes a few
- * MiB of heap and some copies of the largest body, however many bodies there are. For one thread.
- *
- * <p>An {@link IOException} is a failure of the local disk.
+ * Writes one object into a store, and uses no local disk. It takes a few MiB of heap, some copies
+ * of the largest body, and the object's index, which has about 8 bytes a body. For one thread.
  */
-public final class ObjectWriter implements Closeable {
+public final class ObjectWriter implements AutoCloseable {
   /** How many addresses are remembered, so that a body which many rows share is written once. */
   private static final int RECENT_ADDRESSES = 4_096;
 
-  private final Path file;
-  private final OutputStream out;
-  private final IndexSorter index;
+  private final String name;
+  private final ObjectStore.Upload upload;
+  private final IndexSorter index = new IndexSorter();
   private final Lru<BodyAddress, Integer> recentBytes = new Lru<>(RECENT_ADDRESSES);
   private final Footer footer = new Footer(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
   private final ChunkBuilder chunk = new ChunkBuilder();
 
   private long position;
 
-  private ObjectWriter(Path file, OutputStream out, IndexSorter index) {
-    this.file = file;
-    this.out = out;
-    this.index = index;
+  private ObjectWriter(String name, ObjectStore.Upload upload) {
+    this.name = name;
+    this.upload = upload;
   }
 
-  /**
-   * @param file is replaced if it exists, and {@link #close} deletes it. The same holds for its
-   *     neighbour with the suffix {@code .index}
-   */
-  public static ObjectWriter create(Path file) throws IOException {
-    IndexSorter index = IndexSorter.create(file.resolveSibling(file.getFileName() + ".index"));
-    try {
-      return new ObjectWriter(file, new FileOutputStream(file.toFile()), index);
-    } catch (IOException e) {
-      index.close();
-      throw e;
-    }
+  public static ObjectWriter create(ObjectStore store, String name) throws ArchiveException {
+    return new ObjectWriter(name, store.upload(name));
   }
 
   /**
@@ -72,29 +53,22 @@ public final class ObjectWriter implements Closeable {
     index.add(new IndexEntry(address, body.remaining(), footer.chunks().size()));
   }
 
-  /** Completes the file, which may have no bodies. It is not forced. */
-  public ArchiveObject finish(String name) throws IOException {
+  /** Makes the object appear in the store. It may have no bodies. */
+  public ArchiveObject finish() throws IOException {
     endChunk();
-    try {
-      writeIndex(index.sorted());
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
-    }
+    writeIndex(index.sorted());
     Extent written = write(footer.encode());
     write(Footer.trailer(written));
-    out.close();
+    upload.finish();
     return new ArchiveObject(
         name, position, (int) (position - written.position()), written.checksum());
   }
 
-  /** Deletes the file. */
+  /** Discards the object, unless it is finished. */
   @Override
-  public void close() throws IOException {
-    try (chunk;
-        index;
-        out) {
-      Files.deleteIfExists(file);
-    }
+  public void close() {
+    chunk.close();
+    upload.close();
   }
 
   private void endChunk() throws IOException {
@@ -122,13 +96,13 @@ public final class ObjectWriter implements Closeable {
 
   private void endPage(List<IndexEntry> page) throws IOException {
     footer.pages().add(write(IndexPage.encode(page)));
-    footer.pageStarts().add(page.get(0).address());
+    footer.pageStarts().add(page.getFirst().address());
     page.clear();
   }
 
   private Extent write(byte[] content) throws IOException {
     Extent extent = Extent.of(position, content);
-    out.write(content);
+    upload.write(content);
     position = extent.end();
     return extent;
   }

@@ -1,8 +1,8 @@
 package io.keelmq.broker.archive;
 
 import com.google.common.base.Throwables;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -84,18 +84,46 @@ final class S3Store implements ObjectStore {
   }
 
   @Override
-  public void put(String name, Path file) throws ArchiveException {
+  public Upload upload(String name) {
+    String key = key(name);
+    var content = new ByteArrayOutputStream();
+    return new Upload() {
+      @Override
+      public void write(byte[] bytes) {
+        content.writeBytes(bytes);
+      }
+
+      @Override
+      public void finish() throws ArchiveException {
+        try {
+          client.putObject(
+              put ->
+                  put.bucket(bucket.name())
+                      .key(key)
+                      .overrideConfiguration(
+                          call -> call.apiCallAttemptTimeout(timeFor(content.size()))),
+              RequestBody.fromBytes(content.toByteArray()));
+        } catch (RuntimeException e) {
+          throw failed("write", name, e);
+        }
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  /** The answer to HEAD has no error code, so it shows no difference between key and bucket. */
+  @Override
+  public long size(String name) throws ArchiveException {
     String key = key(name);
     try {
-      Duration time = timeFor(file.toFile().length());
-      client.putObject(
-          put ->
-              put.bucket(bucket.name())
-                  .key(key)
-                  .overrideConfiguration(call -> call.apiCallAttemptTimeout(time)),
-          RequestBody.fromFile(file));
+      return client.headObject(head -> head.bucket(bucket.name()).key(key)).contentLength();
     } catch (RuntimeException e) {
-      throw failed("write", name, e);
+      if (e instanceof S3Exception) {
+        get(name, 0, 1);
+      }
+      throw failed("read", name, e);
     }
   }
 

@@ -26,7 +26,6 @@ import org.slf4j.event.Level;
 final class ReplicaArchive implements Archiver.Host {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaArchive.class);
 
-  private static final String WORK_FOLDER = "uploads";
   private static final int MAX_WAITING_VERIFICATIONS = 4;
 
   /** A call to the store may take longer. Its thread then changes nothing more. */
@@ -69,8 +68,7 @@ final class ReplicaArchive implements Archiver.Host {
                     parts.archived(),
                     folder.log(),
                     parts.view(),
-                    bodies,
-                    options.dataFolder().resolve(WORK_FOLDER)));
+                    bodies));
     this.thread = options.scheduler().pool("archive-" + options.name(), 1, 1);
     this.verifications =
         options.scheduler().pool("archive-verify-" + options.name(), 1, MAX_WAITING_VERIFICATIONS);

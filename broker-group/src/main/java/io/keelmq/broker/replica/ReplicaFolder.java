@@ -32,6 +32,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.apache.commons.io.FileUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +51,10 @@ public final class ReplicaFolder {
 
   public static final String LOG_FOLDER = "log";
   private static final String STORE_FOLDER = "store";
+
+  /** Version 1.1.0 writes objects of the archive here. It may have left one of a segment's size. */
+  private static final String UPLOADS_FOLDER = "uploads";
+
   static final String META_FOLDER = "raft-meta";
   private static final String MUST_NOT_VOTE =
       "it must not vote, because it may have acknowledged entries that it has lost";
@@ -97,6 +102,8 @@ public final class ReplicaFolder {
       if (opened.identity.isPresent()) {
         requireAsConfigured(opened.identity.get(), options);
       }
+      // This comes first, because the store cannot be opened on a full disk.
+      FileUtils.deleteQuietly(options.dataFolder().resolve(UPLOADS_FOLDER).toFile());
       opened.openFiles(options, onDamage);
       opened.keepCopyOfIdentity();
       fit = true;

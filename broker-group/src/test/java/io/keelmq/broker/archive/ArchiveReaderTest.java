@@ -13,7 +13,6 @@ import io.keelmq.broker.state.model.BodyAddress;
 import io.keelmq.testing.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -23,13 +22,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** The test runs the reader's requests itself. A round trip answers all that are waiting. */
 class ArchiveReaderTest {
   private record Archived(ArchiveObject object, SampleRun run) {}
 
-  @TempDir Path folder;
   private final Random random = Seeds.random(2);
   private final MemoryStore store = new MemoryStore();
   private final List<ArchiveObject> objects = new ArrayList<>();
@@ -79,7 +76,7 @@ class ArchiveReaderTest {
     var body = new byte[3 << 20];
     random.nextBytes(body);
     var run = new SampleRun(1, 0, new BodyAddress(1, 0), ByteBuffer.wrap(body));
-    var large = new Archived(SampleRun.store(store, "large", folder, List.of(run)), run);
+    var large = new Archived(SampleRun.store(store, "large", List.of(run)), run);
 
     assertReads(large);
 
@@ -158,7 +155,7 @@ class ArchiveReaderTest {
     var all = new ArrayList<Archived>();
     for (int i = 0; i < count; i++) {
       List<SampleRun> log = SampleRun.log(random, 1 + (long) i * runs, runs, topics, bytes);
-      ArchiveObject object = SampleRun.store(store, "o" + i, folder, log);
+      ArchiveObject object = SampleRun.store(store, "o" + i, log);
       objects.add(object);
       log.forEach(run -> all.add(new Archived(object, run)));
     }

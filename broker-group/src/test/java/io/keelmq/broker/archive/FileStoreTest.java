@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.keelmq.broker.archive.ArchiveException.Kind;
 import java.io.IOException;
@@ -17,20 +18,18 @@ import org.junit.jupiter.api.io.TempDir;
 
 class FileStoreTest {
   @TempDir Path root;
-  @TempDir Path local;
-  private Path file;
+  private final byte[] content = {1, 2, 3, 4};
   private FileStore store;
 
   @BeforeEach
-  void writeAFile() throws IOException {
-    file = Files.write(local.resolve("upload"), new byte[] {1, 2, 3, 4});
+  void open() {
     store = new FileStore(root);
   }
 
   @Test
   void storesListsAndDeletes() throws IOException {
     for (String name : List.of("c/g/b", "c/g/a", "c/g/deeper/a", "c/g2/a")) {
-      store.put(name, file);
+      store.put(name, content);
     }
 
     assertArrayEquals(new byte[] {2, 3}, store.get("c/g/a", 1, 2));
@@ -45,7 +44,7 @@ class FileStoreTest {
 
   @Test
   void distinguishesMissingAndShortObjects() throws IOException {
-    store.put("g/a", file);
+    store.put("g/a", content);
 
     assertFails(Kind.MISSING, () -> store.get("g/b", 0, 1));
     assertFails(Kind.DAMAGED, () -> store.get("g/a", 2, 3));
@@ -55,16 +54,36 @@ class FileStoreTest {
   void isUnavailableWithoutItsFolderAndNeverCreatesIt() {
     var unmounted = new FileStore(root.resolve("share"));
 
-    assertFails(Kind.UNAVAILABLE, () -> unmounted.put("g/a", file));
+    assertFails(Kind.UNAVAILABLE, () -> unmounted.put("g/a", content));
     assertFails(Kind.UNAVAILABLE, () -> unmounted.get("g/a", 0, 1));
+    assertFails(Kind.UNAVAILABLE, () -> unmounted.size("g/a"));
     assertFails(Kind.UNAVAILABLE, () -> unmounted.list("g", ""));
     assertFails(Kind.UNAVAILABLE, () -> unmounted.delete("g/a"));
     assertFalse(Files.exists(root.resolve("share")));
   }
 
   @Test
-  void aFailedPutLeavesNothing() throws IOException {
-    assertFails(Kind.UNAVAILABLE, () -> store.put("g/a", local.resolve("absent")));
+  void anUploadAppearsWhenItIsFinishedAndReplacesItsName() throws IOException {
+    store.put("g/a", new byte[] {9});
+
+    try (var upload = store.upload("g/a")) {
+      upload.write(content);
+      upload.write(content);
+      assertEquals(1, store.size("g/a"));
+      upload.finish();
+    }
+
+    assertArrayEquals(new byte[] {4, 1}, store.get("g/a", 3, 2));
+    assertEquals(List.of("g/a"), names("g", ""));
+  }
+
+  @Test
+  void anUploadThatIsNotFinishedIsListedUntilItIsClosed() throws IOException {
+    try (var upload = store.upload("g/a")) {
+      upload.write(content);
+      assertTrue(names("g", "").getFirst().matches("g/a\\..*\\.part"));
+      assertFails(Kind.MISSING, () -> store.size("g/a"));
+    }
 
     assertEquals(List.of(), names("g", ""));
   }

@@ -1,9 +1,5 @@
 package io.keelmq.broker.archive;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
@@ -17,12 +13,13 @@ final class MemoryStore implements ObjectStore {
   long fetchedBytes;
 
   @Override
-  public void put(String name, Path file) {
-    try {
-      objects.put(name, Files.readAllBytes(file));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  public Upload upload(String name) {
+    return new BufferedUpload(content -> objects.put(name, content));
+  }
+
+  @Override
+  public long size(String name) {
+    throw new UnsupportedOperationException("readers know the size");
   }
 
   @Override

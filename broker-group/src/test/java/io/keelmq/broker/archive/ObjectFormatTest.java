@@ -20,23 +20,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class ObjectFormatTest {
   private static final Path GOLDEN = Path.of("src/test/resources/golden/archive-1.bin");
 
-  @TempDir Path folder;
   private final MemoryStore store = new MemoryStore();
   private final Random random = Seeds.random(1);
 
   @Test
-  void keepsMoreBodiesThanItSortsInMemory() throws IOException {
-    var runs = SampleRun.log(random, 1L << 40, 2 * IndexSorter.ENTRIES_IN_MEMORY + 7, 50, 20);
+  void keepsMoreBodiesThanItSortsAtOnce() throws IOException {
+    var runs = SampleRun.log(random, 1L << 40, 2 * IndexSorter.ENTRIES_IN_BATCH + 7, 50, 20);
 
     ArchiveObject object = write(runs);
 
     assertHas(runs, object);
-    assertEquals(List.of(), Arrays.asList(folder.toFile().list()));
   }
 
   @Test
@@ -118,7 +115,7 @@ class ObjectFormatTest {
   }
 
   private ArchiveObject write(List<SampleRun> runs) throws IOException {
-    return SampleRun.store(store, "o", folder, runs);
+    return SampleRun.store(store, "o", runs);
   }
 
   private void assertHas(List<SampleRun> runs, ArchiveObject object) throws IOException {

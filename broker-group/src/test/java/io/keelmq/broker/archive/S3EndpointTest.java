@@ -93,14 +93,10 @@ class S3EndpointTest {
   void sendsNothingToAServerThatItsJvmDoesNotTrust() throws IOException {
     String endpoint = "https://127.0.0.1:" + server.getAddress().getPort();
 
-    String result = Client.put(endpoint, file(), "bucket path");
+    String result = Client.put(endpoint, "bucket path");
 
     assertTrue(result.matches("UNAVAILABLE .*certification path.*"), result);
     assertEquals(List.of(), requests);
-  }
-
-  private Path file() throws IOException {
-    return Files.writeString(folder.resolve("upload"), "content");
   }
 
   /**
@@ -119,8 +115,7 @@ class S3EndpointTest {
                 "-Djavax.net.ssl.trustStore=" + folder.resolve("trusted"),
                 "--class-path=" + System.getProperty("java.class.path"),
                 Client.class.getName(),
-                "https://localhost:" + server.getAddress().getPort(),
-                file().toString()));
+                "https://localhost:" + server.getAddress().getPort()));
     command.addAll(List.of(targets));
     Path output = folder.resolve("output");
     var builder = new ProcessBuilder(command).redirectErrorStream(true);
@@ -135,18 +130,18 @@ class S3EndpointTest {
     }
   }
 
-  /** Its arguments are the endpoint, the file to upload, and the targets. */
+  /** Its arguments are the endpoint and the targets. */
   static final class Client {
 
     private Client() {}
 
     public static void main(String[] arguments) {
-      for (String target : List.of(arguments).subList(2, arguments.length)) {
-        System.out.println(put(arguments[0], Path.of(arguments[1]), target));
+      for (String target : List.of(arguments).subList(1, arguments.length)) {
+        System.out.println(put(arguments[0], target));
       }
     }
 
-    static String put(String endpoint, Path file, String target) {
+    static String put(String endpoint, String target) {
       var keys = Map.of("AWS_ACCESS_KEY_ID", "id", "AWS_SECRET_ACCESS_KEY", "secret");
       String[] words = target.split(" ", 2);
       Settings settings =
@@ -157,7 +152,7 @@ class S3EndpointTest {
                   "archive.s3.style=" + words[1],
                   "archive.s3.endpoint=" + endpoint));
       try (ObjectStore store = ArchiveOptions.of(settings, keys).orElseThrow().store().get()) {
-        store.put("g/a", file);
+        store.put("g/a", "content".getBytes(UTF_8));
         return "stored";
       } catch (ArchiveException e) {
         return e.kind() + " " + e.getMessage();

@@ -62,11 +62,11 @@ class S3StoreTest {
   @Test
   void sendsPlainSignedBytesWithTheCurrentCredentials() throws IOException {
     answer = call -> send(call, 200, "");
-    Path file = Files.writeString(folder.resolve("upload"), "content");
+    byte[] content = "content".getBytes(UTF_8);
 
-    store.put("g/a", file);
+    store.put("g/a", content);
     keys("second");
-    store.put("g/b", file);
+    store.put("g/b", content);
 
     Request put = requests.get(0);
     assertEquals("PUT /bucket/prefix/g/a", put.line());

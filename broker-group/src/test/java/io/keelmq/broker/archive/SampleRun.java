@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.keelmq.broker.state.model.BodyAddress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -38,16 +37,13 @@ record SampleRun(long topicId, int queue, BodyAddress address, ByteBuffer body) 
         .toList();
   }
 
-  static ArchiveObject store(ObjectStore store, String name, Path folder, List<SampleRun> runs)
+  static ArchiveObject store(ObjectStore store, String name, List<SampleRun> runs)
       throws IOException {
-    Path file = folder.resolve("upload");
-    try (var writer = ObjectWriter.create(file)) {
+    try (var writer = ObjectWriter.create(store, name)) {
       for (SampleRun run : sorted(runs)) {
         writer.add(run.topicId, run.queue, run.address, run.body);
       }
-      ArchiveObject object = writer.finish(name);
-      store.put(name, file);
-      return object;
+      return writer.finish();
     }
   }
 

@@ -60,6 +60,16 @@ class ReplicaFolderTest {
   }
 
   @Test
+  void deletesTheUploadsThatVersion110HasLeft() throws Exception {
+    Path uploads = Files.createDirectories(cluster.dataFolder("n1").resolve("uploads"));
+    Files.writeString(uploads.resolve("object.keel"), "half of it");
+
+    cluster.open("n1");
+
+    assertFalse(Files.exists(uploads));
+  }
+
+  @Test
   void waitsForTheStartAfterARestartWhenPrepared() throws Exception {
     cluster.open("n1").prepare(cluster.plan());
     cluster.close("n1");

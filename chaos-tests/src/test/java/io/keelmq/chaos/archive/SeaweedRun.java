@@ -260,7 +260,7 @@ final class SeaweedRun {
   }
 
   private void put(String name, byte[] content) throws IOException {
-    store.put(name, Files.write(folder.resolve("upload"), content));
+    store.put(name, content);
   }
 
   private List<String> names(String after) throws IOException {

@@ -15,13 +15,10 @@ import io.keelmq.v1.VerifyArchiveRequest;
 import io.keelmq.v1.VerifyArchiveResponse;
 import io.keelmq.v1.log.ArchivedObject;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
-import org.apache.commons.io.file.PathUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,7 +72,6 @@ public final class Archiver {
 
   /**
    * @param messages must have an {@link ArchiveAccess}
-   * @param work a folder of its own for temporary files
    */
   public Archiver(
       Host host,
@@ -83,10 +79,9 @@ public final class Archiver {
       ArchivedLog messages,
       SegmentedLog log,
       StateView state,
-      LiveBodies bodies,
-      Path work) {
+      LiveBodies bodies) {
     this.group =
-        new Group(host, folder, messages.access.orElseThrow(), messages, log, state, bodies, work);
+        new Group(host, folder, messages.access.orElseThrow(), messages, log, state, bodies);
     Scheduler scheduler = group.access().scheduler;
     this.pace =
         new Pace(
@@ -108,9 +103,6 @@ public final class Archiver {
 
   /** Does the work that is due. Called about once a round, by one thread at a time. */
   public void run() {
-    if (steps == 0) {
-      attempt(Work.UPLOAD, this::deleteTemporaryFiles);
-    }
     do {
       // A backlog can keep this loop running for days, and pauses must end meanwhile.
       steps++;
@@ -233,12 +225,6 @@ public final class Archiver {
       pausedUntil.put(work, steps + pause);
       sweep.request();
       group.troubles().failed(work, e instanceof ArchiveException ? e.getMessage() : e.toString());
-    }
-  }
-
-  private void deleteTemporaryFiles() throws IOException {
-    if (Files.exists(group.work())) {
-      PathUtils.cleanDirectory(group.work());
     }
   }
 }

@@ -12,7 +12,6 @@ import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.v1.log.ChangeArchive;
 import io.keelmq.v1.log.LogCommand;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,11 +19,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * What the parts of an {@link Archiver} share. Owned by its thread.
- *
- * @param work a folder for the object that is being written
- */
+/** What the parts of an {@link Archiver} share. Owned by its thread. */
 record Group(
     Archiver.Host host,
     ObjectFolder folder,
@@ -32,8 +27,7 @@ record Group(
     ArchivedLog messages,
     SegmentedLog log,
     StateView state,
-    LiveBodies bodies,
-    Path work) {
+    LiveBodies bodies) {
   private static final Logger LOG = LoggerFactory.getLogger(Group.class);
 
   /** This replica has lost its leadership, or is closing. The next leader finds what is left. */

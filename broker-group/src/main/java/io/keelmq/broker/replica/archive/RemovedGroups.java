@@ -1,10 +1,10 @@
 package io.keelmq.broker.replica.archive;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.model.StateRecords.BrokerGroups;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
@@ -53,13 +53,7 @@ record RemovedGroups(Group group) {
 
   private void mark(ObjectFolder folder) throws IOException {
     group.requireLeadership();
-    Path file = Files.createDirectories(group.work()).resolve("marker");
-    try {
-      Files.writeString(
-          file, "This broker group is removed. Its objects stay for archive.grace.\n");
-      group.store().put(folder.markerName(group.host().logTimeMillis()), file);
-    } finally {
-      Files.deleteIfExists(file);
-    }
+    String note = "This broker group is removed. Its objects stay for archive.grace.\n";
+    group.store().put(folder.markerName(group.host().logTimeMillis()), note.getBytes(UTF_8));
   }
 }

@@ -10,8 +10,6 @@ import io.keelmq.failpoint.Failpoint;
 import io.keelmq.v1.log.ArchivedObject;
 import io.keelmq.v1.log.ChangeArchive;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -90,8 +88,7 @@ record Uploads(Group group, ArchiveChecks checks, Pace pace) {
     var visitedBytes = new AtomicLong();
     group.requireLeadership();
     group.log().loadIntoPageCache(fromIndex, toIndex, bytes -> pace.passed(0));
-    Path file = Files.createDirectories(group.work()).resolve(Path.of(name).getFileName());
-    try (ObjectWriter writer = ObjectWriter.create(file)) {
+    try (ObjectWriter writer = ObjectWriter.create(group.store(), name)) {
       group
           .bodies()
           .visit(
@@ -105,9 +102,8 @@ record Uploads(Group group, ArchiveChecks checks, Pace pace) {
                 visitedBytes.addAndGet(run.storedBytes());
                 pace.passed(run.storedBytes());
               });
-      ArchiveObject written = writer.finish(name);
       Failpoint.ARCHIVE_WRITTEN.hit();
-      group.store().put(name, file);
+      ArchiveObject written = writer.finish();
       return ArchivedObject.newBuilder()
           .setName(name)
           .setFromIndex(fromIndex)

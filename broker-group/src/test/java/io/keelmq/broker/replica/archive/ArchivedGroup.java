@@ -8,6 +8,7 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.archive.ArchiveException;
 import io.keelmq.broker.archive.ArchiveOptions;
+import io.keelmq.broker.archive.BufferedUpload;
 import io.keelmq.broker.archive.FileStore;
 import io.keelmq.broker.archive.ObjectStore;
 import io.keelmq.broker.memory.MemoryShare;
@@ -153,8 +154,7 @@ final class ArchivedGroup implements AutoCloseable {
   }
 
   Archiver newArchiver(ObjectFolder own, ArchivedLog reads) {
-    Path work = folder.resolve("work-" + ++sequence);
-    return new Archiver(new Leader(), own, reads, log, view, bodies(), work);
+    return new Archiver(new Leader(), own, reads, log, view, bodies());
   }
 
   LiveBodies bodies() {
@@ -310,14 +310,20 @@ final class ArchivedGroup implements AutoCloseable {
 
   private final class Store implements ObjectStore {
     @Override
-    public void put(String name, Path file) throws ArchiveException {
-      try {
-        byte[] content = Files.readAllBytes(file);
-        Files.createDirectories(bucket.resolve(name).getParent());
-        call("put", () -> Files.write(bucket.resolve(name), content));
-      } catch (IOException e) {
-        throw ArchiveException.of(e);
-      }
+    public Upload upload(String name) {
+      return new BufferedUpload(content ->
+          call(
+              "put",
+              () -> {
+                Files.createDirectories(bucket.resolve(name).getParent());
+                Files.write(bucket.resolve(name), content);
+              }));
+    }
+
+    @Override
+    public long size(String name) throws ArchiveException {
+      call("get", () -> {});
+      return new FileStore(bucket).size(name);
     }
 
     @Override

@@ -146,9 +146,9 @@ class ArchiverTest {
   @Test
   void aReplicaKeepsItsSegmentIfTheObjectLacksARowAndALeaderWritesItAgain() throws IOException {
     sendMany(0);
-    try (var writer = ObjectWriter.create(folder.resolve("empty"))) {
-      ArchiveObject empty = writer.finish(ArchivedGroup.OWN.newName(0, 0));
-      new FileStore(group.bucket).put(empty.name(), folder.resolve("empty"));
+    try (var writer =
+        ObjectWriter.create(new FileStore(group.bucket), ArchivedGroup.OWN.newName(0, 0))) {
+      ArchiveObject empty = writer.finish();
       var change = ChangeArchive.newBuilder();
       change
           .getAddBuilder()
