@@ -21,7 +21,8 @@ public final class Misses {
           new Cause("filter", MissedMessages::getFilter),
           new Cause("reset", MissedMessages::getReset),
           new Cause("expiry", MissedMessages::getExpiry),
-          new Cause("skip", MissedMessages::getSkip));
+          new Cause("skip", MissedMessages::getSkip),
+          new Cause("lost", MissedMessages::getLost));
 
   private Misses() {}
 
@@ -37,6 +38,7 @@ public final class Misses {
         .setReset(one.getReset() + other.getReset())
         .setExpiry(one.getExpiry() + other.getExpiry())
         .setSkip(one.getSkip() + other.getSkip())
+        .setLost(one.getLost() + other.getLost())
         .setLastLossMillis(Math.max(one.getLastLossMillis(), other.getLastLossMillis()))
         .build();
   }

@@ -1,5 +1,7 @@
 package io.keelmq.broker.sizes;
 
+import io.keelmq.broker.state.model.Hole;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import java.util.ArrayDeque;
 
 /**
@@ -25,16 +27,20 @@ final class QueueBytes {
     return stretches.isEmpty() ? 0 : stretches.getLast().toOffset();
   }
 
-  void add(long firstOffset, int count, long runBytes) {
+  void add(StoredRun run, long runBytes) {
     bytes += runBytes;
     Stretch last = stretches.peekLast();
+    // A gap would spoil the estimate for a part of its stretch, so it is in none.
+    boolean isGap = run.hole().filter(Hole::isGap).isPresent();
     if (last != null
-        && last.toOffset() == firstOffset
-        && last.bytes() + runBytes <= bytes / STRETCHES) {
+        && last.toOffset() == run.firstOffset()
+        && last.bytes() + runBytes <= bytes / STRETCHES
+        && !isGap) {
       stretches.removeLast();
-      stretches.add(new Stretch(last.fromOffset(), firstOffset + count, last.bytes() + runBytes));
+      stretches.add(new Stretch(last.fromOffset(), run.endOffset(), last.bytes() + runBytes));
     } else {
-      stretches.add(new Stretch(firstOffset, firstOffset + count, runBytes));
+      stretches.add(
+          new Stretch(isGap ? run.endOffset() : run.firstOffset(), run.endOffset(), runBytes));
     }
   }
 

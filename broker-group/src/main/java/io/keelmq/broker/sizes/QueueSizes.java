@@ -93,11 +93,12 @@ public final class QueueSizes {
           run -> {
 
             // If rows are missing, retention has deleted runs that the excess includes.
-            if (run.firstOffset() > to[0] || endOf(run) >= bounds.endOffset()) {
+            if (run.firstOffset() > to[0]
+                || state.holes(topicId, queue).skip(run.endOffset()) >= bounds.endOffset()) {
               return false;
             }
             excess[0] -= run.storedBytes();
-            to[0] = endOf(run);
+            to[0] = run.endOffset();
             return !stopped.getAsBoolean() && excess[0] > 0;
           });
     }
@@ -116,12 +117,12 @@ public final class QueueSizes {
       Predicate<StoredRun> visitor) {
     int limit = RUNS_OF_FIRST_READ;
     for (long next = bounds.firstOffset(); next < bounds.endOffset(); ) {
-      List<StoredRun> runs = state.runsAndGaps(topicId, queue, next, limit);
+      List<StoredRun> runs = state.runsAndHoles(topicId, queue, next, limit);
       for (StoredRun run : runs) {
         if (!visitor.test(run)) {
           return false;
         }
-        next = endOf(run);
+        next = run.endOffset();
       }
       if (runs.size() < limit) {
         break;
@@ -129,10 +130,6 @@ public final class QueueSizes {
       limit = Math.min(RUNS_PER_READ, 2 * limit);
     }
     return true;
-  }
-
-  private static long endOf(StoredRun run) {
-    return run.firstOffset() + run.count();
   }
 
   /** Returns the position after these records. */

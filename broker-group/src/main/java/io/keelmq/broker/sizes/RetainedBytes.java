@@ -36,7 +36,7 @@ public final class RetainedBytes {
   private record Queue(String brokerGroup, long topicId, int number) {}
 
   /**
-   * @param expired the queue's expired messages, which were deleted between the measured ones
+   * @param expired the queue's offsets that have lost their messages between the measured ones
    */
   private record Measured(QueueBytes bytes, long expired) {}
 
@@ -65,8 +65,10 @@ public final class RetainedBytes {
     var queue = new Queue(brokerGroup, topicId, number);
     seen.add(queue);
     StateView state = replica.state();
+    var holes = state.holes(topicId, number);
     long expired =
-        state.topic(topicId).map(topic -> state.countExpired(topic, 0, Long.MAX_VALUE)).orElse(0L);
+        state.topic(topicId).map(topic -> state.countExpired(topic, 0, Long.MAX_VALUE)).orElse(0L)
+            + holes.count(0, Long.MAX_VALUE);
     QueueBytes size =
         queues
             .compute(
@@ -78,14 +80,12 @@ public final class RetainedBytes {
             .bytes();
     long next = measure(replica, queue, size, bounds);
     long measured = size.retained(bounds.firstOffset());
-    long rest = bounds.endOffset() - next;
+    long rest = holes.countOutside(next, bounds.endOffset());
     if (rest <= 0) {
       return new Size(measured, 0);
     }
-    double each =
-        next > bounds.firstOffset()
-            ? (double) measured / (next - bounds.firstOffset())
-            : bytesOfOne(state, queue, next);
+    long messages = holes.countOutside(bounds.firstOffset(), next);
+    double each = messages > 0 ? (double) measured / messages : bytesOfOne(state, queue, next);
     return new Size(measured, Math.max(1, (long) (each * rest)));
   }
 
@@ -116,7 +116,7 @@ public final class RetainedBytes {
     long next = Math.max(bounds.firstOffset(), size.nextOffset());
     while (next < bounds.endOffset() && runsLeft > 0) {
       List<StoredRun> runs =
-          replica.state().runsAndGaps(queue.topicId(), queue.number(), next, RUNS_PER_READ);
+          replica.state().runsAndHoles(queue.topicId(), queue.number(), next, RUNS_PER_READ);
       runsLeft -= runs.size();
       for (StoredRun run : runs) {
         OptionalInt bytes =
@@ -126,7 +126,7 @@ public final class RetainedBytes {
         if (bytes.isEmpty()) {
           return next;
         }
-        size.add(run.firstOffset(), run.count(), bytes.getAsInt());
+        size.add(run, bytes.getAsInt());
         next = size.nextOffset();
       }
       if (runs.size() < RUNS_PER_READ) {

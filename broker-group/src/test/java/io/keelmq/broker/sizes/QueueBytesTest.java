@@ -2,6 +2,9 @@ package io.keelmq.broker.sizes;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
+import java.util.Optional;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
 class QueueBytesTest {
@@ -10,7 +13,9 @@ class QueueBytesTest {
   void followsAQueueThatGrowsAndIsTrimmed() {
     var size = new QueueBytes();
     for (long offset = 0; offset < 1_000_000; offset += 10) {
-      size.add(offset, 10, offset < 500_000 ? 100 : 10_000);
+      size.add(
+          new StoredRun(offset, 10, 1, 0, 0, 0, 0, 0, Optional.empty(), OptionalInt.empty()),
+          offset < 500_000 ? 100 : 10_000);
     }
 
     assertEquals(1_000_000, size.nextOffset());

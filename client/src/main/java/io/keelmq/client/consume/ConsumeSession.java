@@ -333,7 +333,8 @@ final class ConsumeSession implements ConsumeLink.Events {
   }
 
   private void trimmed(Trimmed range) {
-    counters.trimmedMessages.add(Math.max(0, range.getFirstOffset() - range.getWantedOffset()));
+    counters.trimmedMessages.add(
+        Math.max(0, range.getFirstOffset() - range.getWantedOffset() - range.getGapOffsets()));
     var lost =
         new MessagesTrimmed(
             options.topic(), range.getQueue(), range.getWantedOffset(), range.getFirstOffset());

@@ -6,11 +6,12 @@ import io.keelmq.broker.state.table.Table;
 import java.util.List;
 
 /**
- * A row that refers to records in the log: a run, or a pending run. A gap in the queue of a lite
- * topic has messages, but no body.
+ * A row that refers to records in the log: a run, or a pending run. A hole in a queue has offsets,
+ * but no body.
  *
  * @param queue {@link #PENDING} for a pending run
  * @param order rises with the key: the first offset, or the log index in the id of a pending run
+ * @param messages the number of its offsets
  * @param isShared a dead letter or a retry; many of them may have one address
  * @param isPart whether {@code bytes} may include the records of other messages
  */
@@ -20,7 +21,7 @@ record BodyRow(
     long order,
     BodyAddress address,
     int bytes,
-    int messages,
+    long messages,
     boolean isShared,
     boolean isPart) {
 
@@ -49,7 +50,7 @@ record BodyRow(
         run.firstOffset(),
         run.address(),
         run.storedBytes(),
-        run.count(),
+        run.endOffset() - run.firstOffset(),
         run.source().isPresent(),
         run.isPart());
   }

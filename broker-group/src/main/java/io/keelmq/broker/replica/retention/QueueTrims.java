@@ -205,7 +205,7 @@ final class QueueTrims {
           if (isArchived || run.firstOffset() >= toOffset) {
             return false;
           }
-          end[0] = run.firstOffset() + run.count();
+          end[0] = run.endOffset();
           return --rowsLeft > 0;
         });
     return end[0];
@@ -220,7 +220,7 @@ final class QueueTrims {
     }
     ends.merge(
         new Queue(found.key().getTopicId(), found.key().getQueue()),
-        found.run().firstOffset() + found.run().count(),
+        found.run().endOffset(),
         Math::max);
     return true;
   }

@@ -8,6 +8,7 @@ import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Code;
@@ -45,6 +46,7 @@ final class AdminQueries {
     var description = TopicDescription.newBuilder().setTopic(ReplyMapper.topic(topic));
     for (int queue : topic.ownQueues()) {
       StateRecords.QueueBounds bounds = state.bounds(topic.id(), queue);
+      QueueHoles holes = state.holes(topic.id(), queue);
       QueueState.Builder its =
           description
               .addQueuesBuilder()
@@ -52,7 +54,12 @@ final class AdminQueries {
               .setBrokerGroup(brokerGroup)
               .setFirstOffset(bounds.firstOffset())
               .setEndOffset(bounds.endOffset())
-              .setExpired(state.countExpired(topic, 0, bounds.endOffset()));
+              .setExpired(
+                  bounds.endOffset()
+                      - bounds.firstOffset()
+                      - state.countMessages(
+                          topic.id(), queue, bounds.firstOffset(), bounds.endOffset()))
+              .addAllHoles(ReplyMapper.holes(holes, bounds.firstOffset()));
       OffsetSet finished = state.finishedLetters(topic, queue);
       for (int range = 0; range < finished.ranges(); range++) {
         its.addFinishedBuilder()

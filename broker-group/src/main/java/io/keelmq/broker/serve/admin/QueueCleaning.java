@@ -93,7 +93,11 @@ record QueueCleaning(ServerContext context) {
           if (request.getNewestMillis() > 0 && request.getNewestMillis() < Long.MAX_VALUE) {
             end = Math.min(end, state.offsetAt(topic.id(), queue, request.getNewestMillis() + 1));
           }
-          long from = Math.min(end, Math.max(request.getFromOffset(), bounds.firstOffset()));
+          long from =
+              Math.min(
+                  end,
+                  state.nextMessage(
+                      topic.id(), queue, Math.max(request.getFromOffset(), bounds.firstOffset())));
           int most = (int) Math.min(end - from, Limits.MAX_FINISHED_AT_ONCE);
           int count = readable(state, topic, request, from, most);
           long next = from + count < end ? from + count : request.getToOffset();
@@ -126,6 +130,7 @@ record QueueCleaning(ServerContext context) {
     // In this order, because finished letters are deleted later.
     return letters
         .minus(state.finishedLetters(topic, queue))
+        .minus(state.absent(topic.id(), queue, letters))
         .between(state.bounds(topic.id(), queue).firstOffset(), Long.MAX_VALUE);
   }
 

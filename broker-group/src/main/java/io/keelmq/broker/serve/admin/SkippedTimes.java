@@ -70,12 +70,7 @@ final class SkippedTimes {
     long messages = 0;
     for (int queue : topic.ownQueues()) {
       long end = state.offsetAt(topic.id(), queue, clockMillis);
-      messages +=
-          Math.max(
-              0,
-              end
-                  - state.bounds(topic.id(), queue).firstOffset()
-                  - state.countExpired(topic, 0, end));
+      messages += state.countMessages(topic.id(), queue, 0, end);
     }
     return messages;
   }

@@ -71,9 +71,10 @@ final class InterruptedMoves {
     } else {
       // An operator has forced the removal of the old group, which does not answer.
       int opening = spread.moves().opening();
+      long lostEnd = SpreadChanges.lostEnd(first.replica().state());
       calls.changeAndAnnounce(
           topic.name(),
-          now -> SpreadChanges.opened(SpreadChanges.sealedAt(now, SpreadChanges.LOST_END), opening),
+          now -> SpreadChanges.opened(SpreadChanges.sealedAt(now, lostEnd), opening),
           opened -> done.run());
     }
   }

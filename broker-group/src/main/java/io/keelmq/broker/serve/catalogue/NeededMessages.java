@@ -72,10 +72,14 @@ final class NeededMessages {
     List<Integer> queues = topic.ownQueues();
     for (int queue : queues) {
       QueueBounds bounds = state.bounds(topic.id(), queue);
-      use.setMessages(use.getMessages() + bounds.endOffset() - bounds.firstOffset());
-      if (bounds.firstOffset() < bounds.endOffset()) {
-        use.putEndOffsets(queue, bounds.endOffset());
-      }
+      use.setMessages(
+          use.getMessages()
+              + state
+                  .holes(topic.id(), queue)
+                  .countOutside(bounds.firstOffset(), bounds.endOffset()));
+      state
+          .runBefore(topic.id(), queue, bounds.endOffset())
+          .ifPresent(last -> use.putEndOffsets(queue, last.endOffset()));
     }
     for (Reading reading : consumers) {
       use.putConsumed(
@@ -141,7 +145,8 @@ final class NeededMessages {
 
     boolean hasConsumed(StateView state, long topicId, int queue) {
       QueueBounds bounds = state.bounds(topicId, queue);
-      return Math.max(bounds.firstOffset(), offsets.getOrDefault(queue, 0L)) >= bounds.endOffset()
+      long next = Math.max(bounds.firstOffset(), offsets.getOrDefault(queue, 0L));
+      return state.holes(topicId, queue).skip(next) >= bounds.endOffset()
           && state.importedRetries(new Subscription(topicId, group.id(), queue)) == 0
           && (group.kind() != ConsumptionKind.LEASE
               || state.isImported(group.id(), topicId)

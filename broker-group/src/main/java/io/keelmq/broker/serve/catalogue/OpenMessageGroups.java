@@ -68,15 +68,17 @@ final class OpenMessageGroups {
       Replica replica, Subscription at, long nextOffset) {
     QueueBounds bounds = replica.state().bounds(at.topicId(), at.queue());
     long first = Math.max(nextOffset, bounds.firstOffset());
-    long count = bounds.endOffset() - first;
+    OffsetSet offsets =
+        replica.state().holes(at.topicId(), at.queue()).outside(first, bounds.endOffset());
+    int count = offsets.size();
     var hashes = new TreeSet<Long>();
-    if (count <= 0) {
+    if (count == 0) {
       return Optional.of(hashes);
     }
     if (count > MAX_UNDELIVERED_MESSAGES) {
       return Optional.empty();
     }
-    OffsetSet offsets = OffsetSet.range(first, (int) count);
+
     RecordSource.Found found =
         new RecordSource(replica.log())
             .read(

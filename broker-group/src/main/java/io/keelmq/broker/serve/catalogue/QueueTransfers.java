@@ -120,7 +120,12 @@ record QueueTransfers(ServerContext context) {
             .consumerGroup(request.getConsumerGroup())
             .filter(group -> group.kind() == ConsumptionKind.OFFSET)
             .isPresent()
-        && state.committed(request.getConsumerGroup(), topic.id(), request.getQueue()).orElse(0)
+        && state
+                .holes(topic.id(), request.getQueue())
+                .skip(
+                    state
+                        .committed(request.getConsumerGroup(), topic.id(), request.getQueue())
+                        .orElse(0))
             >= state.bounds(topic.id(), request.getQueue()).endOffset();
   }
 

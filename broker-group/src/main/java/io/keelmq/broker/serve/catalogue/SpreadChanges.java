@@ -1,5 +1,6 @@
 package io.keelmq.broker.serve.catalogue;
 
+import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.Spread.Moves;
@@ -33,11 +34,6 @@ final class SpreadChanges {
       return new Move(head, queue, from, to, true);
     }
   }
-
-  /**
-   * Stands for the end of a queue whose broker group is lost. No client has reached such an offset.
-   */
-  static final long LOST_END = 1L << 40;
 
   private SpreadChanges() {}
 
@@ -210,9 +206,18 @@ final class SpreadChanges {
             moves.withTargets(targets)));
   }
 
+  /**
+   * Stands for the end of a queue whose broker group is lost. No client has reached such an offset.
+   *
+   * @param first the state of the first broker group, which was restored whenever the lost one was
+   */
+  static long lostEnd(StateView first) {
+    return (1L << 40) + first.gapOffsets();
+  }
+
   /** Moves a head in one step, without its message ids. Empty if the topic has changed. */
-  static Optional<Spread> replaced(Spread spread, Move move) {
-    return closed(spread, move).map(closed -> open(sealedAt(closed, LOST_END), closed.homes()));
+  static Optional<Spread> replaced(Spread spread, Move move, long lostEnd) {
+    return closed(spread, move).map(closed -> open(sealedAt(closed, lostEnd), closed.homes()));
   }
 
   /** Closes a head, and adds the queue that replaces it. Empty if the topic has changed. */

@@ -239,7 +239,9 @@ public final class TopicMoves {
     }
     if (!known.stage(move.from()).stays()) {
       // An operator has forced the removal of a group that does not answer.
-      calls.changeAndAnnounce(topic, now -> SpreadChanges.replaced(now, move.continuing()), done);
+      long lostEnd = SpreadChanges.lostEnd(context.replica().state());
+      calls.changeAndAnnounce(
+          topic, now -> SpreadChanges.replaced(now, move.continuing(), lostEnd), done);
     } else {
       moveIfBothAnswer(topic, spread, move.continuing(), done);
     }

@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.consume;
 
 import io.keelmq.broker.serve.read.RecordSource;
 import io.keelmq.broker.serve.rpc.InFlightBytes;
+import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.serve.rpc.Traffic;
 import io.keelmq.broker.state.machine.LiteView;
@@ -15,7 +16,6 @@ import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.v1.Delivery;
 import io.keelmq.v1.OffsetRange;
-import io.keelmq.v1.Trimmed;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -218,10 +218,10 @@ final class LeaseDeliveries {
       clients.drop(lease, trimmed);
       to.consumer()
           .trimmed(
-              Trimmed.newBuilder()
-                  .setQueue(lease.queue())
-                  .setWantedOffset(trimmed.first())
-                  .setFirstOffset(firstOffset)
+              ReplyMapper.trimmed(
+                      context.replica().state().holes(key.topicId(), lease.queue()),
+                      trimmed.first(),
+                      firstOffset)
                   .build());
     }
     boolean waits = waitsForRelease(to, leased.only(found.offsets()), left.minus(trimmed));

@@ -1,5 +1,7 @@
 package io.keelmq.broker.serve.consume;
 
+import io.keelmq.broker.serve.rpc.ReplyMapper;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.v1.Trimmed;
 import java.util.Optional;
 
@@ -9,29 +11,18 @@ import java.util.Optional;
  */
 final class LostRange {
 
-  private final int queue;
   private Optional<Trimmed> unreported = Optional.empty();
-
-  LostRange(int queue) {
-    this.queue = queue;
-  }
 
   /**
    * @param wantedOffset the first lost offset
    * @param firstOffset the first retained offset
    */
-  void add(long wantedOffset, long firstOffset) {
-    long from =
-        unreported
-            .map(range -> Math.min(range.getWantedOffset(), wantedOffset))
-            .orElse(wantedOffset);
-    unreported =
-        Optional.of(
-            Trimmed.newBuilder()
-                .setQueue(queue)
-                .setWantedOffset(from)
-                .setFirstOffset(firstOffset)
-                .build());
+  void add(QueueHoles holes, long wantedOffset, long firstOffset) {
+    long first = holes.skip(wantedOffset);
+    if (first < firstOffset) {
+      long from = unreported.map(range -> Math.min(range.getWantedOffset(), first)).orElse(first);
+      unreported = Optional.of(ReplyMapper.trimmed(holes, from, firstOffset).build());
+    }
   }
 
   /** Returns the range that was not reported yet, and marks it as reported. */

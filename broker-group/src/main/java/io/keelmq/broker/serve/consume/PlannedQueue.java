@@ -8,6 +8,7 @@ import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.Batch;
@@ -95,7 +96,7 @@ final class PlannedQueue {
   /** Number of the newest filter that messages between `from` and `next` were compared with. */
   private int judgedUpTo;
 
-  private final LostRange lost;
+  private final LostRange lost = new LostRange();
   private final Map<Long, Integer> hashesInFlight = new HashMap<>();
 
   /** Record bytes that the current plan has inspected. */
@@ -116,7 +117,6 @@ final class PlannedQueue {
 
   PlannedQueue(int queue) {
     this.queue = queue;
-    this.lost = new LostRange(queue);
   }
 
   int queue() {
@@ -173,7 +173,7 @@ final class PlannedQueue {
   /** The number of messages after the last planned one. */
   long unplanned(Planning in) {
     long planned = generation == UNKNOWN ? cursor(in).nextOffset() : next;
-    return in.state().bounds(in.topicId(), queue).endOffset() - planned;
+    return holes(in).countOutside(planned, in.state().bounds(in.topicId(), queue).endOffset());
   }
 
   /** Returns the batches that the last plan has left aside, until {@link #offerAgain}. */
@@ -273,6 +273,10 @@ final class PlannedQueue {
     grantsInFlight++;
     cursorGrantsInFlight++;
     return Optional.of(GrantPlan.early(sent, generation, consumer, judgedUpTo));
+  }
+
+  private QueueHoles holes(Planning in) {
+    return in.state().holes(in.topicId(), queue);
   }
 
   private Cursor cursor(Planning in) {
@@ -462,7 +466,7 @@ final class PlannedQueue {
       }
       OffsetSet trimmed = batch.offsets().between(0, bounds.firstOffset());
       OffsetSet gone =
-          trimmed.plus(in.state().expired(in.topicId(), batch.offsets().minus(trimmed)));
+          trimmed.plus(in.state().absent(in.topicId(), queue, batch.offsets().minus(trimmed)));
       OffsetSet live = batch.offsets().minus(gone);
       // A lost grant left these out, so they were never compared with any filter.
       boolean fresh =
@@ -494,7 +498,7 @@ final class PlannedQueue {
         batches.putBack(batch);
       } else if (planned && !trimmed.isEmpty() && !unclaimed) {
         // These were delivered earlier and released, or left to this filter.
-        lost.add(trimmed.first(), bounds.firstOffset());
+        lost.add(holes(in), trimmed.first(), bounds.firstOffset());
       } else if (!planned) {
         // Retention removed records meanwhile. The bounds show that at the next lookup, not
         // earlier.
@@ -607,7 +611,7 @@ final class PlannedQueue {
       return;
     }
     if (next < bounds.firstOffset()) {
-      lost.add(next, bounds.firstOffset());
+      lost.add(holes(in), next, bounds.firstOffset());
       moveTo(bounds.firstOffset());
     }
     var its = new ArrayList<StoredRun>();
@@ -761,6 +765,11 @@ final class PlannedQueue {
   }
 
   private Optional<StoredRun> runAtNext(Planning in, QueueBounds bounds) {
+    if (next == from) {
+      // A gap is larger than a grant can be, so the next grant begins after it.
+      from = holes(in).skip(next);
+      next = from;
+    }
     while (!runs.isEmpty() && RecordSource.endOf(runs.peek()) <= next) {
       runs.remove();
     }
@@ -768,9 +777,10 @@ final class PlannedQueue {
       runs.addAll(in.state().recentRuns(in.topicId(), queue, next, RUNS_PER_LOOKUP));
     }
     if (runs.isEmpty() ? next < bounds.endOffset() : runs.peek().firstOffset() > next) {
-      // The grant passes expired messages like filtered ones, and the state machine counts them.
+      // The grant passes such offsets like filtered ones, and the state machine counts the expired
+      // ones.
       next =
-          Math.min(in.state().skipExpired(in.topicId(), queue, next), from + Limits.MAX_GRANT_SPAN);
+          Math.min(in.state().nextMessage(in.topicId(), queue, next), from + Limits.MAX_GRANT_SPAN);
       if (runs.isEmpty()
           || runs.peek().firstOffset() != next
           || next - from == Limits.MAX_GRANT_SPAN) {

@@ -4,6 +4,7 @@ import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.serve.rpc.FilterLists;
 import io.keelmq.broker.serve.rpc.LeaderCall.Answer;
 import io.keelmq.broker.serve.rpc.LeaderCall.AtLeader;
+import io.keelmq.broker.serve.rpc.ReplyMapper;
 import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.broker.state.machine.CachedResult;
@@ -13,6 +14,7 @@ import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.FilterText;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.QueueBounds;
 import io.keelmq.broker.state.model.Subscription;
@@ -211,6 +213,11 @@ final class QueueFetch {
             .setFirstOffset(bounds.firstOffset())
             .setEndOffset(bounds.endOffset())
             .setNextOffset(bounds.firstOffset());
+    QueueHoles holes = state.holes(topic.get().id(), queue);
+    response.setInGap(holes.skipGap(offset) > offset);
+    if (request.getListHoles()) {
+      response.addAllHoles(ReplyMapper.holes(holes, bounds.firstOffset()));
+    }
     Optional<StateRecords.ConsumerGroup> group =
         request.getConsumerGroup().isEmpty()
             ? Optional.empty()

@@ -21,6 +21,7 @@ import io.keelmq.v1.PullsGrpc;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Single reads of a queue in any broker group. The replica on this broker serves them. If there is
@@ -140,17 +141,16 @@ public final class QueueReads {
               .setEndOffset(bounds.endOffset());
           if (bounds.firstOffset() < bounds.endOffset()) {
             found
-                .setFirstTimeMillis(timeOf(state, topic.id(), queue, bounds.firstOffset()))
-                .setLastTimeMillis(timeOf(state, topic.id(), queue, bounds.endOffset() - 1));
+                .setFirstTimeMillis(
+                    timeOf(state.runs(topic.id(), queue, bounds.firstOffset(), 1).stream()))
+                .setLastTimeMillis(
+                    timeOf(state.runBefore(topic.id(), queue, bounds.endOffset()).stream()));
           }
         });
     return new Answer.Final<>(found.build());
   }
 
-  private static long timeOf(StateView state, long topicId, int queue, long offset) {
-    return state.runs(topicId, queue, offset, 1).stream()
-        .mapToLong(StoredRun::timeMillis)
-        .findFirst()
-        .orElse(0);
+  private static long timeOf(Stream<StoredRun> run) {
+    return run.mapToLong(StoredRun::timeMillis).findFirst().orElse(0);
   }
 }

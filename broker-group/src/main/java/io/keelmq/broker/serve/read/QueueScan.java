@@ -94,7 +94,7 @@ final class QueueScan {
         cursor.runs.addAll(state.runs(queue.topicId(), queue.queue(), cursor.next, end, most));
       }
       if (!cursor.hasRun()) {
-        long living = state.skipExpired(queue.topicId(), queue.queue(), nextOffset);
+        long living = state.nextMessage(queue.topicId(), queue.queue(), nextOffset);
         if (living == nextOffset) {
           return nextOffset > from;
         }

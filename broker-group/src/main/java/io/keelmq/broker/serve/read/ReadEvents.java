@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.read;
 import com.google.protobuf.UnsafeByteOperations;
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.v1.CaughtUp;
 import io.keelmq.v1.ReadBatch;
@@ -32,14 +33,15 @@ final class ReadEvents {
     return ReadResponse.newBuilder().setOpened(ranges).build();
   }
 
-  static ReadResponse trimmed(ReadCursor cursor, long firstOffset, boolean isExpired) {
+  /**
+   * @param isRetained whether the offsets are after the queue's first one
+   */
+  static ReadResponse trimmed(
+      QueueHoles holes, long fromOffset, long toOffset, boolean isRetained) {
+    Trimmed.Builder range = ReplyMapper.trimmed(holes, fromOffset, toOffset);
+    long mayBeLost = isRetained ? holes.count(fromOffset, toOffset) : toOffset - fromOffset;
     return ReadResponse.newBuilder()
-        .setTrimmed(
-            Trimmed.newBuilder()
-                .setQueue(cursor.queue())
-                .setWantedOffset(cursor.next)
-                .setFirstOffset(firstOffset)
-                .setExpired(isExpired))
+        .setTrimmed(range.setExpired(mayBeLost == range.getGapOffsets()))
         .build();
   }
 

@@ -113,6 +113,8 @@ public final class ReadStarts {
                   + " for more")
               .formatted(queue, bounds.endOffset(), wanted));
     }
-    return new Start(queue, wanted, Math.max(wanted, bounds.firstOffset()), bounds);
+    // Clients report a start after their offset as a loss, and a gap is none.
+    boolean losesNothing = state.holes(topic.id(), queue).skipGap(wanted) >= bounds.firstOffset();
+    return new Start(queue, wanted, losesNothing ? wanted : bounds.firstOffset(), bounds);
   }
 }

@@ -400,7 +400,7 @@ public final class ReadStream implements UnreadBytes.Reader {
     }
     QueueBounds bounds = state.bounds(topicId, cursor.queue());
     if (cursor.next < bounds.firstOffset()) {
-      trimmed(cursor, bounds.firstOffset(), false);
+      pass(cursor, state, bounds.firstOffset(), false);
       ready.add(cursor);
       return false;
     }
@@ -419,9 +419,9 @@ public final class ReadStream implements UnreadBytes.Reader {
     if (cursor.hasRun()) {
       return true;
     }
-    long living = state.skipExpired(topicId, cursor.queue(), cursor.next);
+    long living = state.nextMessage(topicId, cursor.queue(), cursor.next);
     if (living > cursor.next) {
-      trimmed(cursor, living, true);
+      pass(cursor, state, living, true);
       ready.add(cursor);
     } else {
       // Retention removed runs meanwhile. The bounds show that at the next lookup.
@@ -443,9 +443,11 @@ public final class ReadStream implements UnreadBytes.Reader {
     }
   }
 
-  private void trimmed(ReadCursor cursor, long firstOffset, boolean isExpired) {
-    caller.onNext(ReadEvents.trimmed(cursor, firstOffset, isExpired));
-    cursor.moveTo(firstOffset);
+  private void pass(ReadCursor cursor, StateView state, long toOffset, boolean isRetained) {
+    caller.onNext(
+        ReadEvents.trimmed(
+            state.holes(topicId, cursor.queue()), cursor.next, toOffset, isRetained));
+    cursor.moveTo(toOffset);
     reportedCaughtUp = false;
   }
 

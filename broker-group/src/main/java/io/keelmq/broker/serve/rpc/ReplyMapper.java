@@ -8,6 +8,7 @@ import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.Missed;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
@@ -21,14 +22,19 @@ import io.keelmq.v1.EndTransactionResponse;
 import io.keelmq.v1.HeldMessage;
 import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.MissedMessages;
+import io.keelmq.v1.QueueHole;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TopicRoute;
 import io.keelmq.v1.TopicType;
+import io.keelmq.v1.Trimmed;
 import io.keelmq.v1.log.PutTopic;
+import java.util.List;
 import java.util.Optional;
 
 /** Converts replies of the state machine to {@code keelmq.v1}. */
 public final class ReplyMapper {
+
+  private static final int MAX_LISTED_HOLES = 1_000;
 
   private ReplyMapper() {}
 
@@ -203,6 +209,7 @@ public final class ReplyMapper {
         .setReset(missed.of(Missed.Cause.RESET))
         .setExpiry(missed.of(Missed.Cause.EXPIRY))
         .setSkip(missed.of(Missed.Cause.SKIP))
+        .setLost(missed.of(Missed.Cause.LOST))
         .setLastLossMillis(timeline.clockMillis(missed.lastLossMillis()))
         .build();
   }
@@ -303,5 +310,26 @@ public final class ReplyMapper {
       alter.setLiteExpiryMillis(request.getLiteExpiryMillis());
     }
     return alter.build();
+  }
+
+  /** Offsets of a queue that a consumer passes without getting their messages. */
+  public static Trimmed.Builder trimmed(QueueHoles holes, long fromOffset, long toOffset) {
+    return Trimmed.newBuilder()
+        .setQueue(holes.queue())
+        .setWantedOffset(fromOffset)
+        .setFirstOffset(toOffset)
+        .setGapOffsets(holes.countGaps(fromOffset, toOffset));
+  }
+
+  /** The first retained holes of a queue. */
+  public static List<QueueHole> holes(QueueHoles holes, long firstOffset) {
+    return holes.between(firstOffset, Long.MAX_VALUE, MAX_LISTED_HOLES).stream()
+        .map(hole ->
+            QueueHole.newBuilder()
+                .setFromOffset(hole.fromOffset())
+                .setToOffset(hole.toOffset())
+                .setLost(!hole.isGap())
+                .build())
+        .toList();
   }
 }

@@ -78,6 +78,12 @@ final class CommandChecks {
               trim.getReasonCase() != Trim.ReasonCase.REASON_NOT_SET, "a trim without a reason");
         }
       }
+      case GIVE_UP_BODIES ->
+          command
+              .getGiveUpBodies()
+              .getBodiesList()
+              .forEach(
+                  body -> require(body.hasRun() || body.hasHeld(), "a lost body without a row"));
       case GUARDED -> checkGuarded(command.getGuarded().getChange());
       case RAISE_FEATURE_LEVEL -> {
         int level = command.getRaiseFeatureLevel().getLevel();

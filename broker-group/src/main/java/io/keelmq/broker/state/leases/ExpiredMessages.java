@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.leases;
 
 import io.keelmq.broker.state.model.Feature;
+import io.keelmq.broker.state.model.Hole;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.FeatureLevels;
@@ -13,7 +14,8 @@ import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.RowWriter;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
-import io.keelmq.broker.state.topics.Gaps;
+import io.keelmq.broker.state.topics.HoleIndex;
+import io.keelmq.broker.state.topics.Holes;
 import io.keelmq.broker.state.topics.Queues;
 
 /**
@@ -28,7 +30,8 @@ final class ExpiredMessages {
 
   private final Tables tables;
   private final long topicId;
-  private final Gaps gaps;
+  private final LeaseStep step;
+  private final Holes holes;
   private final LiteIndex index;
   private final boolean isOn;
 
@@ -40,10 +43,11 @@ final class ExpiredMessages {
   /** Names that expired below the feature level may have left messages from this offset on. */
   private long uncheckedOffset;
 
-  ExpiredMessages(Tables tables, long topicId, Gaps gaps) {
+  ExpiredMessages(Tables tables, long topicId, LeaseStep step) {
     this.tables = tables;
     this.topicId = topicId;
-    this.gaps = gaps;
+    this.step = step;
+    this.holes = new Holes(tables, topicId, Topic.LITE_QUEUE);
     this.index = new LiteIndex(tables, topicId);
     this.isOn = FeatureLevels.allows(tables, Feature.DELETED_LITE_MESSAGES);
     tables
@@ -78,10 +82,12 @@ final class ExpiredMessages {
       index.entry(offset).ifPresent(entry -> delete(offset, entry));
       return true;
     }
-    if (gaps.trimFirst(topicId)) {
+    if (step.trimFirst(holes)) {
       return true;
     }
-    long fromOffset = Math.max(uncheckedOffset, totals.sweptOffset());
+    long fromOffset =
+        HoleIndex.of(tables, topicId, Topic.LITE_QUEUE)
+            .skipGap(Math.max(uncheckedOffset, totals.sweptOffset()));
     if (fromOffset >= totals.agedOffset()) {
       uncheckedOffset = CHECKED;
       return false;
@@ -106,11 +112,12 @@ final class ExpiredMessages {
     tables.delete(Table.LEASES, LiteKeys.offset(topicId, entry.nameId(), entry.number()));
     tables.delete(Table.LEASES, LiteKeys.entry(topicId, offset));
     StoredRun run = Queues.rowAt(tables, topicId, Topic.LITE_QUEUE, offset).orElseThrow();
-    long endOffset = run.firstOffset() + run.count();
+    long endOffset = run.endOffset();
     // The later messages first, because the store would step over the rows of the earlier ones.
-    if (index.nextEntry(offset, endOffset) == endOffset
+    if (!run.isHole()
+        && index.nextEntry(offset, endOffset) == endOffset
         && index.nextEntry(run.firstOffset(), endOffset) == endOffset) {
-      gaps.replace(topicId, run);
+      holes.replace(run, Hole.Kind.EXPIRED);
     }
   }
 }

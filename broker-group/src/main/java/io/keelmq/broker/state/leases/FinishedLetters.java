@@ -6,6 +6,7 @@ import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
@@ -19,6 +20,7 @@ import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
+import io.keelmq.broker.state.topics.HoleIndex;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Topics;
 import io.keelmq.broker.state.topics.Trims;
@@ -31,8 +33,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Dead letters that are discarded or delivered again. Offsets have no gaps, so such a letter is
- * deleted only when all earlier ones are. Until then, one row of the queue lists it.
+ * Dead letters that are discarded or delivered again. Such a letter is deleted only when all
+ * earlier ones are. Until then, one row of the queue lists it.
  *
  * <p>Owned by the apply thread.
  */
@@ -53,11 +55,13 @@ public final class FinishedLetters {
     if (!topic.name().startsWith(Names.DEAD_LETTERS)) {
       return OffsetSet.EMPTY;
     }
-    return tables
-        .get(Table.CATALOG, Keys.finishedLetters(topic.id(), queue))
-        .map(row -> LeaseRows.offsets(new RowReader(row)))
-        .orElse(OffsetSet.EMPTY)
-        .between(Queues.find(tables, topic.id(), queue).firstOffset(), Long.MAX_VALUE);
+    OffsetSet listed =
+        tables
+            .get(Table.CATALOG, Keys.finishedLetters(topic.id(), queue))
+            .map(row -> LeaseRows.offsets(new RowReader(row)))
+            .orElse(OffsetSet.EMPTY)
+            .between(Queues.find(tables, topic.id(), queue).firstOffset(), Long.MAX_VALUE);
+    return listed.minus(HoleIndex.of(tables, topic.id(), queue).among(listed));
   }
 
   public Outcome apply(LogEntryInfo entry, FinishDeadLetters command) {
@@ -90,8 +94,10 @@ public final class FinishedLetters {
       open = open.plus(offsets.between(bounds.firstOffset(), bounds.endOffset()).minus(before));
       offsets.forEach(offset -> hashes.put(offset, some.getMessageGroupHash()));
     }
+    QueueHoles holes = HoleIndex.of(tables, topic.id(), queue);
+    open = open.minus(holes.among(open));
     // The oldest letters can always be finished, which frees the ranges behind them.
-    if (!open.isEmpty() && open.first() > bounds.firstOffset() && !fits(before, open)) {
+    if (!open.isEmpty() && open.first() > holes.skip(bounds.firstOffset()) && !fits(before, open)) {
       return Outcome.rejected(
           Rejection.INVALID,
           "too many finished dead letters lie between open ones: finish the oldest ones first");
@@ -127,14 +133,19 @@ public final class FinishedLetters {
 
   /** Deletes finished letters at the start of the queue, and lists the others. */
   private void store(LogEntryInfo entry, Topic topic, int queue, OffsetSet finished) {
-    if (!finished.isEmpty()
-        && finished.first() == Queues.find(tables, topic.id(), queue).firstOffset()) {
+    QueueHoles holes = HoleIndex.of(tables, topic.id(), queue);
+    long toOffset = holes.skip(Queues.find(tables, topic.id(), queue).firstOffset());
+    int range = 0;
+    while (range < finished.ranges() && finished.rangeFirst(range) == toOffset) {
+      toOffset = holes.skip(finished.rangeEnd(range++));
+    }
+    if (range > 0) {
       trims.trim(
           entry,
           Trim.newBuilder()
               .setTopicId(topic.id())
               .setQueue(queue)
-              .setToOffset(finished.rangeEnd(0))
+              .setToOffset(toOffset)
               .setPurge(true)
               .build(),
           Limits.SWEEP_ROWS);

@@ -8,6 +8,7 @@ import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.Outcome;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
@@ -151,7 +152,7 @@ public final class Grants {
    */
   private static void next(Granting granting, int number, int most) {
     QueueLeases queue = granting.queue();
-    long from = queue.nextOffset();
+    long from = queue.holes().skip(queue.nextOffset());
     int count = (int) Math.min(most, queue.endOffset() - from);
     if (count > 0 && !queue.isFifo() && from >= queue.firstOffset()) {
       Grant named =
@@ -176,7 +177,8 @@ public final class Grants {
     }
     // Messages that retention has deleted are not granted, even if they were planned.
     long retained = Math.max(queue.nextOffset(), queue.firstOffset());
-    long gap = Math.max(0, grant.getFromOffset() - retained);
+    QueueHoles holes = queue.holes();
+    long gap = holes.countOutside(retained, grant.getFromOffset());
     // In a FIFO group the message groups in a gap are unknown, so a later message could overtake an
     // earlier one. The previous grant was lost, and the planner must start at the cursor again.
     if (gap > (queue.isFifo() ? 0 : gapMost)) {
@@ -187,13 +189,16 @@ public final class Grants {
       return 0;
     }
     long first = Math.max(retained, grant.getFromOffset());
-    if (!granting.maySkip() && named(grant, first).size() < grant.getToOffset() - first) {
+    if (!granting.maySkip()
+        && !holes.outside(first, grant.getToOffset()).minus(named(grant, first)).isEmpty()) {
       return 0;
     }
     OffsetSet withdrawn = queue.moveTo(grant.getToOffset());
-    for (long from = retained; from < grant.getFromOffset(); from += Limits.GAP_BATCH_MESSAGES) {
-      long count = Math.min(Limits.GAP_BATCH_MESSAGES, grant.getFromOffset() - from);
-      OffsetSet lost = OffsetSet.range(from, (int) count).minus(withdrawn);
+    OffsetSet skipped = holes.outside(retained, grant.getFromOffset());
+    while (!skipped.isEmpty()) {
+      OffsetSet part = skipped.lowest(Limits.GAP_BATCH_MESSAGES);
+      skipped = skipped.minus(part);
+      OffsetSet lost = part.minus(withdrawn);
       if (!lost.isEmpty()) {
         queue.add(LeaseBatch.ready(queue.nextId(), lost, 0, 0));
       }
@@ -202,8 +207,7 @@ public final class Grants {
       return gap;
     }
     OffsetSet left =
-        queue.withoutDeleted(
-            OffsetSet.range(first, (int) (grant.getToOffset() - first)).minus(withdrawn));
+        queue.withoutDeleted(holes.outside(first, grant.getToOffset()).minus(withdrawn));
     for (Candidates candidates : grant.getCandidatesList()) {
       long hash = queue.isFifo() ? candidates.getMessageGroupHash() : 0;
       OffsetSet taken =
@@ -313,7 +317,13 @@ public final class Grants {
               .addCandidates(candidates)
               .build());
     } else if (lite.take(name.get(), offsets)) {
-      lease(granting, number, offsets, name.get().id(), Optional.empty());
+      // A lost message keeps its number in its name, so the group counts it when it gets there.
+      OffsetSet left = offsets.minus(granting.queue().dropLost(offsets));
+      if (left.isEmpty()) {
+        lite.offer(name.get().id());
+      } else {
+        lease(granting, number, left, name.get().id(), Optional.empty());
+      }
     }
   }
 

@@ -13,6 +13,7 @@ import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
+import io.keelmq.broker.state.topics.HoleIndex;
 import io.keelmq.broker.state.topics.MissedMessages;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Subscriptions;
@@ -107,6 +108,8 @@ public final class ImportedRetryRows {
           OffsetSet expired =
               new LiteIndex(tables, at.topicId()).expired(offsets.between(firstOffset, position));
           missed.skipped(at, Missed.Cause.EXPIRY, expired, nowMillis);
+          OffsetSet lost = HoleIndex.of(tables, at).among(offsets.between(firstOffset, position));
+          missed.skipped(at, Missed.Cause.LOST, lost, nowMillis);
         });
     return left;
   }

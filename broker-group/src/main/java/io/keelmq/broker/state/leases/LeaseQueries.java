@@ -21,8 +21,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * Queries for leased, ready and outstanding messages. Stateless. Other threads use it while the
@@ -273,22 +275,43 @@ public final class LeaseQueries {
       return lite.get().outstanding(wanted);
     }
     OffsetSet unread = wanted.between(cursor.get().nextOffset(), Long.MAX_VALUE);
-    OffsetSet[] found = {unread.minus(WithdrawnOffsets.find(tables, at))};
+    return unread
+        .minus(WithdrawnOffsets.find(tables, at))
+        .plus(unsettled(tables, at, cursor.get(), wanted.last() + 1, wanted::and));
+  }
+
+  /** The messages before an offset that are in a batch or blocked. Reads all of them. */
+  public static OffsetSet unsettledBefore(TableReads tables, Subscription at, long toOffset) {
+    return Subscriptions.cursor(tables, at)
+        .map(cursor -> unsettled(tables, at, cursor, toOffset, some -> some.between(0, toOffset)))
+        .orElse(OffsetSet.EMPTY);
+  }
+
+  /**
+   * @param wanted selects offsets, which are all before {@code toOffset}
+   */
+  private static OffsetSet unsettled(
+      TableReads tables,
+      Subscription at,
+      Cursor cursor,
+      long toOffset,
+      UnaryOperator<OffsetSet> wanted) {
+    OffsetSet[] found = {OffsetSet.EMPTY};
     // Blocked messages are read first: if they are unlocked in the meantime, they become the newest
     // batch.
-    if (cursor.get().blocked() > 0) {
-      forEach(
-          tables,
-          LeaseKeys.all(at, LeaseKeys.MESSAGE_GROUP, generation),
-          row -> found[0] = found[0].plus(blocked(tables, at, generation, row, wanted)));
-    }
+    forEachBlocked(
+        tables,
+        at,
+        cursor,
+        toOffset,
+        (_, offsets) -> found[0] = found[0].plus(wanted.apply(offsets)));
     forEachBatch(
-        tables, at, cursor.get(), batch -> found[0] = found[0].plus(batch.offsets().and(wanted)));
+        tables, at, cursor, batch -> found[0] = found[0].plus(wanted.apply(batch.offsets())));
     return found[0];
   }
 
   /** A waiting batch may be leased in the meantime, and the reverse, so some are visited twice. */
-  private static void forEachBatch(
+  static void forEachBatch(
       TableReads tables, Subscription at, Cursor cursor, Consumer<LeaseBatch> action) {
     for (char letter : new char[] {LeaseKeys.BATCH, LeaseKeys.WAITING, LeaseKeys.BATCH}) {
       if (letter == LeaseKeys.WAITING && cursor.waitingBatches() == 0) {
@@ -308,20 +331,31 @@ public final class LeaseQueries {
         batch.isWaiting() ? Optional.of(batch.wanted()) : Optional.empty());
   }
 
-  private static OffsetSet blocked(
-      TableReads tables, Subscription at, int generation, TableReads.Row row, OffsetSet wanted) {
-    var group = LeaseRows.messageGroup(row.value());
-    if (!group.hasBlocked() || group.firstBlocked() > wanted.last()) {
-      return OffsetSet.EMPTY;
+  /** Visits the rows of blocked messages that begin before an offset, each with its hash. */
+  static void forEachBlocked(
+      TableReads tables,
+      Subscription at,
+      Cursor cursor,
+      long toOffset,
+      BiConsumer<Long, OffsetSet> action) {
+    if (cursor.blocked() == 0) {
+      return;
     }
-    long hash = LeaseKeys.messageGroupHash(row.key());
-    OffsetSet[] found = {OffsetSet.EMPTY};
+    int generation = cursor.generation();
     forEach(
         tables,
-        LeaseKeys.blocked(at, generation, hash, group.firstBlocked()),
-        LeaseKeys.blocked(at, generation, hash, wanted.last() + 1),
-        one -> found[0] = found[0].plus(LeaseRows.blocked(one.value()).offsets().and(wanted)));
-    return found[0];
+        LeaseKeys.all(at, LeaseKeys.MESSAGE_GROUP, generation),
+        row -> {
+          var group = LeaseRows.messageGroup(row.value());
+          if (group.hasBlocked() && group.firstBlocked() < toOffset) {
+            long hash = LeaseKeys.messageGroupHash(row.key());
+            forEach(
+                tables,
+                LeaseKeys.blocked(at, generation, hash, group.firstBlocked()),
+                LeaseKeys.blocked(at, generation, hash, toOffset),
+                one -> action.accept(hash, LeaseRows.blocked(one.value()).offsets()));
+          }
+        });
   }
 
   private static void forEach(TableReads tables, byte[] prefix, Consumer<TableReads.Row> action) {

@@ -16,7 +16,7 @@ import io.keelmq.broker.state.rows.LeaseBatch;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.DeadLetters;
-import io.keelmq.broker.state.topics.Gaps;
+import io.keelmq.broker.state.topics.Holes;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
 import java.util.ArrayList;
@@ -142,8 +142,9 @@ public final class LeaseStep {
     return entry.timeMillis();
   }
 
-  Gaps gaps() {
-    return new Gaps(tables, deadlines, entry);
+  /** See {@link Holes#trimFirst}. */
+  boolean trimFirst(Holes holes) {
+    return holes.trimFirst(deadlines, entry);
   }
 
   LeaseId nextId() {

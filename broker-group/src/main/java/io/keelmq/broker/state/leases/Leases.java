@@ -2,6 +2,7 @@ package io.keelmq.broker.state.leases;
 
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.rows.Counters;
 import io.keelmq.broker.state.rows.Deadlines;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.DeadLetters;
@@ -18,6 +19,12 @@ public final class Leases {
   private final Deadlines deadlines;
   private final DeadLetters deadLetters;
 
+  /**
+   * Added to the log index in each id. A restored cluster uses the indexes after its backup again,
+   * and a consumer's answer to a lease of the old cluster must not settle a new one.
+   */
+  private final long gapOffsets;
+
   /** The entry that got the last lease id. */
   private long index;
 
@@ -28,6 +35,7 @@ public final class Leases {
     this.tables = tables;
     this.deadlines = deadlines;
     this.deadLetters = deadLetters;
+    this.gapOffsets = Counters.get(tables, Counters.GAP_OFFSETS);
   }
 
   public LeaseStep begin(LogEntryInfo entry) {
@@ -39,6 +47,6 @@ public final class Leases {
       index = entry.index();
       ordinal = 0;
     }
-    return new LeaseId(index, ordinal++);
+    return new LeaseId(index + gapOffsets, ordinal++);
   }
 }

@@ -4,6 +4,7 @@ import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.rows.Deadlines.Deadline;
@@ -181,11 +182,14 @@ final class LitePositions {
   /** Continues to count the messages of expired names that follow the offset of a reset. */
   void count(int messages) {
     long agedOffset = index.totals().agedOffset();
+    QueueHoles holes = queue.holes();
+    uncountedOffset = Math.min(agedOffset, holes.skipGap(uncountedOffset));
     long toOffset = Math.min(agedOffset, uncountedOffset + messages);
     passed +=
         LongStream.range(uncountedOffset, toOffset)
-            .filter(offset -> index.nameAt(offset).isEmpty())
-            .count();
+                .filter(offset -> index.nameAt(offset).isEmpty())
+                .count()
+            - holes.countGaps(uncountedOffset, toOffset);
     uncountedOffset = toOffset < agedOffset ? toOffset : ProgressRow.COUNTED;
   }
 
@@ -198,9 +202,9 @@ final class LitePositions {
   void end(long settled, long unsettled) {
     long endOffset = progress.endOffset();
     lowestOffset =
-        unsettled == 0 && passed == endOffset
+        unsettled == 0 && passed == progress.messages()
             ? endOffset
-            : Math.max(lowestOffset, queue.firstOffset());
+            : queue.holes().skipGap(Math.max(lowestOffset, queue.firstOffset()));
     long toOffset =
         Math.min(
             endOffset,

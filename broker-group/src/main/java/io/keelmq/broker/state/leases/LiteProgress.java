@@ -16,6 +16,7 @@ import io.keelmq.broker.state.table.RowReader;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.topics.ConsumerGroups;
+import io.keelmq.broker.state.topics.HoleIndex;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.Topics;
@@ -75,13 +76,22 @@ public final class LiteProgress {
     IndexRow all = index.totals();
     if (startOffset <= all.sweptOffset()) {
       return new ProgressRow(
-          endOffset() - all.messages(), ProgressRow.COUNTED, all.sweptOffset(), 0);
+          messages() - all.messages(), ProgressRow.COUNTED, all.sweptOffset(), 0);
     }
     return new ProgressRow(
-        startOffset,
+        messagesBefore(startOffset),
         startOffset < all.agedOffset() ? startOffset : ProgressRow.COUNTED,
         startOffset,
         0);
+  }
+
+  /** The number of messages that the queue has ever had, which a group passes in the end. */
+  long messages() {
+    return messagesBefore(endOffset());
+  }
+
+  private long messagesBefore(long offset) {
+    return offset - HoleIndex.of(tables, at).countGaps(0, offset);
   }
 
   long endOffset() {

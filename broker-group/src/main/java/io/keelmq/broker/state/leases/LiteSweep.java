@@ -17,6 +17,7 @@ import io.keelmq.broker.state.rows.TimelineRow;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.Deletions;
+import io.keelmq.broker.state.topics.HoleIndex;
 import io.keelmq.broker.state.topics.Queues;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +48,7 @@ public final class LiteSweep {
     this.nowMillis = step.nowMillis();
     this.timeline = TimelineRow.read(tables);
     this.index = new LiteIndex(tables, topic.id());
-    this.expired = new ExpiredMessages(tables, topic.id(), step.gaps());
+    this.expired = new ExpiredMessages(tables, topic.id(), step);
     this.totals = index.totals();
     for (long groupId : LiteGroups.of(tables, topic)) {
       step.open(Subscription.ofLite(topic.id(), groupId))
@@ -84,6 +85,12 @@ public final class LiteSweep {
       }
       if (topic.liteExpiryMillis() == 0 || totals.agedOffset() == queue.endOffset()) {
         return Optional.empty();
+      }
+      long afterGap =
+          HoleIndex.of(tables, topic.id(), Topic.LITE_QUEUE).skipGap(totals.agedOffset());
+      if (afterGap > totals.agedOffset()) {
+        totals = totals.at(totals.sweptOffset(), afterGap);
+        continue;
       }
       if (totals.agedOffset() < totals.sweptOffset()) {
         // The last message of the queue is the last one of a name, so it has a row.

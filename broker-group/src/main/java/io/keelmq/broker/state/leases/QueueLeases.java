@@ -6,6 +6,7 @@ import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.QueueOrder;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
@@ -23,6 +24,7 @@ import io.keelmq.broker.state.rows.Rows.QueueRow;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.Deletions;
+import io.keelmq.broker.state.topics.HoleIndex;
 import io.keelmq.broker.state.topics.MissedMessages;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.WithdrawnOffsets;
@@ -165,6 +167,10 @@ final class QueueLeases {
     return bounds().endOffset();
   }
 
+  QueueHoles holes() {
+    return HoleIndex.of(tables, at.topicId(), at.queue(), bounds());
+  }
+
   MessageGroups messageGroups() {
     return messageGroups;
   }
@@ -298,7 +304,15 @@ final class QueueLeases {
       addDeleted(offsets);
       retained = offsets.between(firstOffset(), Long.MAX_VALUE);
     }
+    retained = retained.minus(dropLost(retained));
     return topic.isLite() ? retained.minus(dropExpired(retained)) : retained;
+  }
+
+  /** The messages that were given up. They are counted likewise. */
+  OffsetSet dropLost(OffsetSet offsets) {
+    OffsetSet lost = holes().among(offsets);
+    missed.skipped(at, Cause.LOST, lost, nowMillis());
+    return lost;
   }
 
   /** The messages whose lite topics have expired. They are counted likewise. */

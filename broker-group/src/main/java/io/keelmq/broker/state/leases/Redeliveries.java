@@ -127,6 +127,8 @@ public final class Redeliveries {
         List<Letter> retained =
             ofQueue.getValue().stream()
                 .filter(letter -> letter.sourceOffset() >= queue.firstOffset())
+                .filter(
+                    letter -> queue.holes().skip(letter.sourceOffset()) == letter.sourceOffset())
                 .flatMap(letter -> withLeaseHash(queue, letter).stream())
                 .toList();
         makeReady(queue, retained);

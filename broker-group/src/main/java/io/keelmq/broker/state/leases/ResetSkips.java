@@ -3,6 +3,7 @@ package io.keelmq.broker.state.leases;
 import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
 import io.keelmq.broker.state.model.Subscription;
@@ -11,6 +12,7 @@ import io.keelmq.broker.state.rows.FeatureLevels;
 import io.keelmq.broker.state.rows.LiteIndex;
 import io.keelmq.broker.state.rows.LiteRows.ProgressRow;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.HoleIndex;
 import io.keelmq.broker.state.topics.MissedMessages;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Subscriptions;
@@ -71,7 +73,11 @@ public final class ResetSkips {
     long unreadFrom = Math.max(firstOffset, missed.uncountedFrom(at, position));
     long expired = missed.passExpired(at, position, target, nowMillis);
     long withdrawn = WithdrawnOffsets.find(tables, at).between(unreadFrom, target).size();
-    missed.add(at, Cause.RESET, target - unreadFrom - expired - withdrawn, nowMillis);
+    missed.add(
+        at,
+        Cause.RESET,
+        HoleIndex.of(tables, at).countOutside(unreadFrom, target) - expired - withdrawn,
+        nowMillis);
     long finished =
         Subscriptions.cursor(tables, at)
             .filter(cursor -> unsettled(cursor) > 0)
@@ -90,10 +96,7 @@ public final class ResetSkips {
       return 0;
     }
     readsLeft -= reads;
-    int span = (int) Math.min(cursor.nextOffset(), Integer.MAX_VALUE);
-    OffsetSet open =
-        LeaseQueries.outstanding(
-            tables, at, cursor.generation(), OffsetSet.range(cursor.nextOffset() - span, span));
+    OffsetSet open = LeaseQueries.unsettledBefore(tables, at, cursor.nextOffset());
     missed.deleted(at, open, nowMillis);
     OffsetSet passed = open.between(firstOffset, target);
     OffsetSet expired = new LiteIndex(tables, at.topicId()).expired(passed);
@@ -106,17 +109,18 @@ public final class ResetSkips {
     LiteProgress progress = LiteProgress.of(tables, at);
     ProgressRow totals = progress.totals();
     long lag =
-        progress.endOffset()
+        progress.messages()
             - totals.passed()
             + Subscriptions.cursor(tables, at).map(ResetSkips::unsettled).orElse(0L);
-    long span = target - totals.lowestOffset();
+    QueueHoles holes = HoleIndex.of(tables, at);
+    long span = target - totals.lowestOffset() - holes.countGaps(totals.lowestOffset(), target);
     if (span <= 0) {
       return;
     }
     long skipped =
         span > MAX_READ
             ? Math.min(lag, span)
-            : progress.outstanding(OffsetSet.range(totals.lowestOffset(), (int) span)).size();
+            : progress.outstanding(holes.outside(totals.lowestOffset(), target)).size();
     missed.add(at, Cause.RESET, skipped, nowMillis);
   }
 

@@ -9,6 +9,7 @@ import io.keelmq.broker.state.leases.Leases;
 import io.keelmq.broker.state.leases.LiteGroups;
 import io.keelmq.broker.state.leases.LiteSubscriptions;
 import io.keelmq.broker.state.leases.LiteSweep;
+import io.keelmq.broker.state.leases.LostMessages;
 import io.keelmq.broker.state.leases.MissedSweep;
 import io.keelmq.broker.state.leases.Redeliveries;
 import io.keelmq.broker.state.leases.ResetSkips;
@@ -68,6 +69,7 @@ import io.keelmq.broker.state.topics.NamespaceBindings;
 import io.keelmq.broker.state.topics.Placements;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.Relocations;
+import io.keelmq.broker.state.topics.RestoreGaps;
 import io.keelmq.broker.state.topics.RetryDrops;
 import io.keelmq.broker.state.topics.RetryMarks;
 import io.keelmq.broker.state.topics.RetryTopics;
@@ -126,6 +128,7 @@ public final class BrokerState {
   private final FeatureLevels levels;
   private final Relocations relocations;
   private final Trims trims;
+  private final LostMessages lostMessages;
   private final QueueLocks locks;
   private final Retries retries;
   private final RetryMarks retryMarks;
@@ -208,6 +211,7 @@ public final class BrokerState {
     this.levels = new FeatureLevels(this.tables);
     this.relocations = new Relocations(this.tables);
     this.trims = new Trims(this.tables, deadlines);
+    this.lostMessages = new LostMessages(this.tables, leases, retryDrops);
     var redeliveries = new Redeliveries(this.tables, leases, queues, retryTopics);
     this.finishedLetters = new FinishedLetters(this.tables, trims, redeliveries);
     this.leaseWithdrawals = new LeaseWithdrawals(this.tables, leases);
@@ -215,6 +219,42 @@ public final class BrokerState {
         new OffsetWithdrawals(this.tables, groups, retries, retryDrops, deadLetters);
     this.importedRetries =
         new ImportedRetries(this.tables, deadlines, retryTopics, held, redeliveries, messageIds);
+  }
+
+  /**
+   * Turns the rows of a backup into those of a new cluster, before any entry is applied. Each queue
+   * continues after a gap, so the rows rise to the feature level of {@link Feature#HOLES}.
+   *
+   * @param nowMillis the time of day
+   * @param commit writes the rows that were changed so far. The caller commits the last ones
+   */
+  public static void beginNewCluster(Tables raw, long nowMillis, Runnable commit) {
+    Applied applied = new StateView(raw).applied();
+    var tables = new Digest(raw, applied.digest());
+    Members.forgetAll(tables);
+    TimelineRow.markRestored(tables);
+    if (!FeatureLevels.allows(tables, Feature.DELETED_LITE_MESSAGES)) {
+      // As at the rise to that level.
+      var deadlines = new Deadlines(tables);
+      Topics.all(tables).stream()
+          .filter(Topic::isLite)
+          .forEach(topic -> deadlines.add(Deadline.ofLiteSweep(applied.timeMillis(), topic.id())));
+    }
+    new FeatureLevels(tables)
+        .raise(
+            new LogEntryInfo(applied.index(), applied.term(), applied.timeMillis()),
+            RaiseFeatureLevel.newBuilder()
+                .setLevel(Feature.HOLES.level())
+                .setSoftwareVersion("restore")
+                .build());
+    RestoreGaps.leave(
+        tables, nowMillis - TimelineRow.read(tables).clockMillis(applied.timeMillis()), commit);
+    // With another digest, a replica discards what it has derived from the rows of the backup.
+    raw.put(
+        Table.META,
+        Keys.applied(),
+        Rows.applied(
+            new Applied(applied.index(), applied.term(), applied.timeMillis(), tables.value())));
   }
 
   /** Turns the rows of a backup into those of a new cluster, before any entry is applied. */
@@ -406,6 +446,7 @@ public final class BrokerState {
       case CHANGE_ARCHIVE -> ArchiveRows.change(tables, entry, command.getChangeArchive());
       case RECORD_STORE -> StoreRow.replace(tables, command.getRecordStore().getRecord());
       case KEEP_OBJECTS -> BackupHolds.change(tables, command.getKeepObjects());
+      case GIVE_UP_BODIES -> lostMessages.apply(entry, command.getGiveUpBodies());
       case TRIM_QUEUES -> trim(entry, command.getTrimQueues());
       case RECORD_MEMBERS,
           JOIN_REPLICA,

@@ -22,7 +22,8 @@ record ClockTimes(Timeline timeline) {
             run.skip(),
             run.source(),
             run.checksum(),
-            run.isCut());
+            run.isCut(),
+            run.hole());
   }
 
   HeldRun of(HeldRun held) {

@@ -2,7 +2,7 @@ package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.Limits;
-import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.Batch;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
@@ -25,7 +25,8 @@ import java.util.stream.Collectors;
  *
  * <p>The lag is the number of retained messages that the group has not consumed. A leased message
  * counts until its lease ends, also if retention has deleted it, because its consumer has it. So
- * does a message that waits for its retry. A retry that is due counts in the retry topic.
+ * does a message that waits for its retry. A retry that is due counts in the retry topic. The
+ * offsets of holes do not count.
  *
  * <p>For one thread. Entries may be applied while it reads the rows, so no count goes below 0.
  */
@@ -52,6 +53,7 @@ public final class QueueLag {
   private final Progress progress;
   private final Cursor cursor;
   private final QueueBounds bounds;
+  private final QueueHoles holes;
   private final Counts retained;
   private final long expired;
   private final RetryView retries;
@@ -69,6 +71,7 @@ public final class QueueLag {
     this.group = group;
     this.topic = topic;
     this.progress = progress;
+    this.holes = state.holes(topic.id(), progress.queue());
     Cursor stored =
         (group.kind() == ConsumptionKind.LEASE
                 ? state.cursor(group.id(), topic.id(), progress.queue())
@@ -82,7 +85,7 @@ public final class QueueLag {
         lite.map(totals ->
                 new Cursor(
                     stored.generation(),
-                    totals.passed(),
+                    totals.passed() + holes.countGaps(0, Long.MAX_VALUE),
                     stored.batches(),
                     stored.leased(),
                     stored.ready(),
@@ -247,7 +250,7 @@ public final class QueueLag {
     if (group.settings().selectsNames(topic)) {
       return offset >= bounds.endOffset()
           ? lag()
-          : Math.min(lag(), Math.max(0, offset - progress.committedOffset()));
+          : Math.min(lag(), holes.countOutside(progress.committedOffset(), offset));
     }
     Counts below = before(Math.min(offset, bounds.endOffset()));
     Counts deleted = before(bounds.firstOffset());
@@ -300,8 +303,11 @@ public final class QueueLag {
   /** The messages below an offset that are not consumed, retained or not. */
   private Counts before(long offset) {
     if (offset >= cursor.nextOffset()) {
+      // The cursor of a group that selects names only stands for a number.
       return new Counts(
-          offset - cursor.nextOffset(),
+          group.settings().selectsNames(topic)
+              ? offset - cursor.nextOffset()
+              : holes.countOutside(cursor.nextOffset(), offset),
           cursor.ready(),
           cursor.leased(),
           cursor.blocked(),
@@ -330,10 +336,7 @@ public final class QueueLag {
     }
     long blocked = 0;
     if (cursor.blocked() > 0) {
-      int span = (int) Math.min(offset, Integer.MAX_VALUE);
-      OffsetSet below = OffsetSet.range(offset - span, span);
-      long all =
-          state.outstanding(group.id(), topic.id(), queue, cursor.generation(), below).size();
+      long all = state.unsettledBefore(subscription(), offset).size();
       blocked = Math.max(0, all - ready - leased - waiting - unclaimed);
     }
     return new Counts(0, ready, leased, blocked, waiting);

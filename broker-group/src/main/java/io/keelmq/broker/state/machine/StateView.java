@@ -18,6 +18,7 @@ import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.Batch;
@@ -72,11 +73,13 @@ import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.DeadLetterTopics;
 import io.keelmq.broker.state.topics.ExpiredOffsets;
 import io.keelmq.broker.state.topics.HeldMessages;
+import io.keelmq.broker.state.topics.HoleIndex;
 import io.keelmq.broker.state.topics.MissedMessages;
 import io.keelmq.broker.state.topics.NamespaceBindings;
 import io.keelmq.broker.state.topics.Outbox;
 import io.keelmq.broker.state.topics.QueueStarts;
 import io.keelmq.broker.state.topics.Queues;
+import io.keelmq.broker.state.topics.RetainedRuns;
 import io.keelmq.broker.state.topics.RetryTopics;
 import io.keelmq.broker.state.topics.Subscriptions;
 import io.keelmq.broker.state.topics.TimerKeys;
@@ -230,8 +233,8 @@ public final class StateView {
 
   /**
    * The runs that contain {@code fromOffset} and the following offsets, in order. The first run may
-   * begin below {@code fromOffset}. Empty at or beyond the end. The expired messages of a lite
-   * topic are left out; see {@link #skipExpired}.
+   * begin below {@code fromOffset}. Empty at or beyond the end. Holes and the expired messages of a
+   * lite topic are left out; see {@link #nextMessage}.
    *
    * @param fromOffset not below the queue's first offset
    * @param limit the maximum number of runs, from 1
@@ -242,7 +245,7 @@ public final class StateView {
 
   /** The same without the runs that begin at {@code toOffset} or later. */
   public List<StoredRun> runs(long topicId, int queue, long fromOffset, long toOffset, int limit) {
-    return new ExpiredOffsets(tables, topicId, queue)
+    return new RetainedRuns(tables, topicId, queue)
         .runs(fromOffset, toOffset, limit).stream().map(clockTimes()::of).toList();
   }
 
@@ -279,22 +282,38 @@ public final class StateView {
 
   /** The last run that begins before an offset. It ends earlier if messages have expired. */
   public Optional<StoredRun> runBefore(long topicId, int queue, long offset) {
-    return new ExpiredOffsets(tables, topicId, queue).runBefore(offset).map(clockTimes()::of);
+    return new RetainedRuns(tables, topicId, queue).runBefore(offset).map(clockTimes()::of);
   }
 
   /** Like {@link #runs}, but as they are stored, for a caller that adds up their bytes. */
-  public List<StoredRun> runsAndGaps(long topicId, int queue, long fromOffset, int limit) {
+  public List<StoredRun> runsAndHoles(long topicId, int queue, long fromOffset, int limit) {
     return Queues.rows(tables, topicId, queue, fromOffset, Long.MAX_VALUE, limit);
   }
 
-  /** See {@link ExpiredOffsets#skip}. */
-  public long skipExpired(long topicId, int queue, long offset) {
-    return new ExpiredOffsets(tables, topicId, queue).skip(offset);
+  /** See {@link RetainedRuns#skip}. */
+  public long nextMessage(long topicId, int queue, long offset) {
+    return new RetainedRuns(tables, topicId, queue).skip(offset);
   }
 
-  /** The offsets among these whose messages have expired. None may be trimmed. */
-  public OffsetSet expired(long topicId, OffsetSet offsets) {
-    return new LiteIndex(tables, topicId).expired(offsets);
+  /** See {@link RetainedRuns#count}. */
+  public long countMessages(long topicId, int queue, long fromOffset, long toOffset) {
+    return new RetainedRuns(tables, topicId, queue).count(fromOffset, toOffset);
+  }
+
+  public QueueHoles holes(long topicId, int queue) {
+    return HoleIndex.of(tables, topicId, queue);
+  }
+
+  /** The sum of the gaps that restores have left in the oldest queues. */
+  public long gapOffsets() {
+    return Counters.get(tables, Counters.GAP_OFFSETS);
+  }
+
+  /** The offsets among these whose messages have expired or are lost. None may be trimmed. */
+  public OffsetSet absent(long topicId, int queue, OffsetSet offsets) {
+    return new LiteIndex(tables, topicId)
+        .expired(offsets)
+        .plus(holes(topicId, queue).among(offsets));
   }
 
   /** See {@link ExpiredOffsets#count}. */
@@ -311,7 +330,8 @@ public final class StateView {
   public Optional<StoredRun> runFrom(long topicId, int queue, long firstOffset) {
     return tables
         .get(Table.RUNS, Keys.run(topicId, queue, firstOffset))
-        .map(row -> clockTimes().of(Rows.run(firstOffset, row)));
+        .map(row -> clockTimes().of(Rows.run(firstOffset, row)))
+        .filter(run -> !run.isHole());
   }
 
   /** The retained offsets of a dead letter topic's queue that are finished. */
@@ -661,12 +681,13 @@ public final class StateView {
     boolean isUndecided = isStartUndecided(new Subscription(topicId, groupId, queue));
     Optional<Cursor> cursor = cursor(groupId, topicId, queue);
     QueueBounds bounds = bounds(topicId, queue);
-    if (bounds.firstOffset() == bounds.endOffset()) {
+    QueueHoles holes = holes(topicId, queue);
+    if (holes.skip(bounds.firstOffset()) >= bounds.endOffset()) {
       return cursor.filter(at -> at.leased() > 0).isEmpty();
     }
     return !isUndecided
         && cursor
-            .filter(at -> at.nextOffset() >= bounds.endOffset())
+            .filter(at -> holes.skip(at.nextOffset()) >= bounds.endOffset())
             .filter(at -> at.leased() + at.ready() + at.blocked() + at.waiting() == 0)
             .isPresent();
   }
@@ -778,6 +799,11 @@ public final class StateView {
       long groupId, long topicId, int queue, int generation, OffsetSet offsets) {
     return LeaseQueries.outstanding(
         tables, new Subscription(topicId, groupId, queue), generation, offsets);
+  }
+
+  /** See {@link LeaseQueries#unsettledBefore}. */
+  OffsetSet unsettledBefore(Subscription at, long toOffset) {
+    return LeaseQueries.unsettledBefore(tables, at, toOffset);
   }
 
   /**

@@ -70,6 +70,7 @@ public final class CommandLevels {
       case CHANGE_ARCHIVE -> Feature.ARCHIVE.level();
       case RECORD_STORE -> Feature.PROVED_STORE.level();
       case KEEP_OBJECTS -> Feature.BACKUP_HOLDS.level();
+      case GIVE_UP_BODIES -> Feature.HOLES.level();
       case BIND_NAMESPACE -> Feature.NAMESPACE_BINDINGS.level();
 
       // The level of the other commands depends on their content.

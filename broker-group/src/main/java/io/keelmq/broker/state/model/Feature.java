@@ -195,7 +195,10 @@ public enum Feature {
   PROVED_STORE(8),
 
   /** A backup keeps its objects in the archive. */
-  BACKUP_HOLDS(8);
+  BACKUP_HOLDS(8),
+
+  /** Any queue can have holes: the gap after a restore, and messages that were given up. */
+  HOLES(8);
 
   private final int level;
 

@@ -307,6 +307,9 @@ public final class Limits {
   /** The maximum number of rows in one {@link RelocateBodies}. */
   public static final int MAX_RELOCATED_ROWS = 512;
 
+  /** The maximum number of rows that one command gives up. */
+  public static final int MAX_LOST_BODIES = 256;
+
   /** The maximum number of queues in one {@link TrimQueues}. */
   public static final int MAX_TRIMS = 256;
 

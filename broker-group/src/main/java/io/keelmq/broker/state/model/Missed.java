@@ -26,7 +26,9 @@ public record Missed(Map<Cause, Long> counts, long lastLossMillis, long lastLoss
     /** The lite topic of the message has expired. */
     EXPIRY(5),
     /** An operator has skipped the message. */
-    SKIP(6);
+    SKIP(6),
+    /** The archive has lost the body, and an operator has given the message up. */
+    LOST(7);
 
     private final int code;
 
@@ -44,7 +46,7 @@ public record Missed(Map<Cause, Long> counts, long lastLossMillis, long lastLoss
           return cause;
         }
       }
-      throw new IllegalStateException("stored cause " + code + ", expected 1 to 6");
+      throw new IllegalStateException("stored cause " + code + ", expected 1 to 7");
     }
 
     /** Whether the group was too slow. Filters and operators skip messages on purpose. */

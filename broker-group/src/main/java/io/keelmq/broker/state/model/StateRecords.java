@@ -29,6 +29,8 @@ public final class StateRecords {
    * @param checksum of all {@code storedBytes}; empty if they were stored without {@link
    *     Feature#RUN_CHECKSUMS}
    * @param isCut whether a query has left out messages that have expired. No row has this field
+   * @param hole present if the row stands for a hole. It has no messages then, and refers to no
+   *     entry
    */
   public record StoredRun(
       long firstOffset,
@@ -41,7 +43,8 @@ public final class StateRecords {
       int skip,
       Optional<Source> source,
       OptionalInt checksum,
-      boolean isCut) {
+      boolean isCut,
+      Optional<Hole> hole) {
 
     public StoredRun(
         long firstOffset,
@@ -65,17 +68,38 @@ public final class StateRecords {
           skip,
           source,
           checksum,
-          false);
+          false,
+          Optional.empty());
     }
 
-    /** The offsets of expired runs in a lite topic. They refer to no entry. */
-    public static StoredRun gap(long firstOffset, int count, long timeMillis) {
+    public static StoredRun of(Hole hole, long timeMillis) {
       return new StoredRun(
-          firstOffset, count, -1, 0, 0, 0, timeMillis, 0, Optional.empty(), OptionalInt.empty());
+          hole.fromOffset(),
+          0,
+          -1,
+          0,
+          0,
+          0,
+          timeMillis,
+          0,
+          Optional.empty(),
+          OptionalInt.empty(),
+          false,
+          Optional.of(hole));
     }
 
-    public boolean isGap() {
-      return logIndex < 0;
+    /** The hole that replaces this run. */
+    public StoredRun asHole(Hole.Kind kind) {
+      return of(new Hole(kind, firstOffset, endOffset()), timeMillis);
+    }
+
+    public boolean isHole() {
+      return hole.isPresent();
+    }
+
+    /** One after the last offset. */
+    public long endOffset() {
+      return hole.isPresent() ? hole.get().toOffset() : firstOffset + count;
     }
 
     /** Whether the run may have only some of the records at its address. */
@@ -124,15 +148,16 @@ public final class StateRecords {
           skip + (int) (fromOffset - firstOffset),
           source,
           checksum,
-          true);
+          true,
+          Optional.empty());
     }
 
     /** The messages from an offset on. */
     public StoredRun from(long offset) {
-      int cut = (int) (offset - firstOffset);
-      if (isGap()) {
-        return gap(offset, count - cut, timeMillis);
+      if (hole.isPresent()) {
+        return of(hole.get().within(offset, Long.MAX_VALUE), timeMillis);
       }
+      int cut = (int) (offset - firstOffset);
       return new StoredRun(
           offset,
           count - cut,

@@ -25,6 +25,7 @@ import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.HeldMessages;
+import io.keelmq.broker.state.topics.HoleIndex;
 import io.keelmq.broker.state.topics.Queues;
 import io.keelmq.broker.state.topics.RetryMarks;
 import io.keelmq.broker.state.topics.RetryTopics;
@@ -95,7 +96,9 @@ public final class Conversions {
     var queue = Queues.find(tables, part.id(), RetryTopics.ownQueue(tables));
     long next = Math.max(queue.firstOffset(), RetryTopics.consumed(tables, part));
     return !HeldMessages.runs(tables, part.id(), Optional.empty(), 1).isEmpty()
-        || next + RetryMarks.closedFrom(tables, part.id(), next) < queue.endOffset();
+        || RetryMarks.closedFrom(tables, part.id(), next)
+            < HoleIndex.of(tables, part.id(), RetryTopics.ownQueue(tables))
+                .countOutside(next, queue.endOffset());
   }
 
   private static Optional<String> checkSize(ConsumerGroup group, List<Topic> topics) {

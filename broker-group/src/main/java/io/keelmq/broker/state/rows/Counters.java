@@ -32,6 +32,9 @@ public record Counters(Tables tables) {
   /** The size of the rows of users and quotas. */
   public static final String ACCESS_BYTES = "accessbytes";
 
+  /** The sum of the gaps that restores have left in the oldest queues. */
+  public static final String GAP_OFFSETS = "gap offsets";
+
   public static final String DECISIONS = "decisions";
 
   /** Half messages that were rolled back because no transaction check was answered; only rises. */

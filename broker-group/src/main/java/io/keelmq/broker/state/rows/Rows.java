@@ -10,6 +10,7 @@ import io.keelmq.broker.state.model.DeadLetterReason;
 import io.keelmq.broker.state.model.Deduplication;
 import io.keelmq.broker.state.model.Growth;
 import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.Hole;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.Rejection;
@@ -39,13 +40,27 @@ public final class Rows {
    *     being applied
    * @param lastRunIndex log index of that run; 0 if the queue has none, or if the run cannot be
    *     extended
+   * @param holesEnd where the queue's last gap or range of lost messages ends; 0 if it never had
+   *     one
    */
-  public record QueueRow(long firstOffset, long endOffset, long lastRun, long lastRunIndex) {
-    public static final QueueRow EMPTY = new QueueRow(0, 0, 0, 0);
+  public record QueueRow(
+      long firstOffset, long endOffset, long lastRun, long lastRunIndex, long holesEnd) {
+
+    public static final QueueRow EMPTY = new QueueRow(0, 0, 0, 0, 0);
 
     /** The row after the messages before {@code offset} were deleted. */
     public QueueRow from(long offset) {
-      return new QueueRow(offset, endOffset, lastRun, lastRunIndex);
+      return new QueueRow(offset, endOffset, lastRun, lastRunIndex, holesEnd);
+    }
+
+    /** The row after offsets were added. */
+    public QueueRow grown(long toOffset, long run, long runIndex) {
+      return new QueueRow(firstOffset, toOffset, run, runIndex, holesEnd);
+    }
+
+    public QueueRow withHoleUpTo(long offset) {
+      return new QueueRow(
+          firstOffset, endOffset, lastRun, lastRunIndex, Math.max(holesEnd, offset));
     }
   }
 
@@ -339,20 +354,42 @@ public final class Rows {
   }
 
   public static byte[] queue(QueueRow queue) {
-    return new RowWriter(32)
-        .int64(queue.firstOffset())
-        .int64(queue.endOffset())
-        .int64(queue.lastRun())
-        .int64(queue.lastRunIndex())
-        .done();
+    var out =
+        new RowWriter(32)
+            .int64(queue.firstOffset())
+            .int64(queue.endOffset())
+            .int64(queue.lastRun())
+            .int64(queue.lastRunIndex());
+    // Omitted in most rows. Feature level 8.
+    if (queue.holesEnd() > 0) {
+      out.int64(queue.holesEnd());
+    }
+    return out.done();
   }
 
   public static QueueRow queue(byte[] row) {
     var in = new RowReader(row);
-    return new QueueRow(in.int64(), in.int64(), in.int64(), in.int64());
+    return new QueueRow(
+        in.int64(), in.int64(), in.int64(), in.int64(), in.hasMore() ? in.int64() : 0);
+  }
+
+  /**
+   * A hole has the negative code of its kind in place of the log index, and its size in place of
+   * the 12 bytes of position, size and count. So an expired one has the row of feature level 7.
+   */
+  private static byte[] hole(Hole hole, long timeMillis) {
+    return new RowWriter(28)
+        .int64(-hole.kind().code())
+        .int64(timeMillis)
+        .int32(0)
+        .int64(hole.size())
+        .done();
   }
 
   public static byte[] run(StoredRun run) {
+    if (run.hole().isPresent()) {
+      return hole(run.hole().get(), run.timeMillis());
+    }
     var out =
         new RowWriter(52)
             .int64(run.logIndex())
@@ -438,6 +475,10 @@ public final class Rows {
     long logIndex = in.int64();
     long timeMillis = in.int64();
     int position = in.int32();
+    if (logIndex < 0) {
+      var kind = Hole.Kind.ofCode((int) -logIndex);
+      return StoredRun.of(new Hole(kind, firstOffset, firstOffset + in.int64()), timeMillis);
+    }
     int storedBytes = in.int32();
     int count = in.int32();
     OptionalInt checksum = checksum(in, count);

@@ -24,6 +24,7 @@ import io.keelmq.broker.state.rows.LiteRows.NameRow;
 import io.keelmq.broker.state.rows.Rows;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.Tables;
+import io.keelmq.broker.state.topics.HoleIndex;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -130,7 +131,9 @@ public record LiteSends(Tables tables, Counters counters, Deadlines deadlines) {
         Table.LEASES, LiteKeys.index(topic.id()), totals.plus(created, names.size()).encode());
     counters.add(Counters.LITE_NAMES, created);
     // Otherwise an older message has a deadline, which leads to that of the next one.
-    if (topic.liteExpiryMillis() > 0 && totals.agedOffset() == firstOffset) {
+    if (topic.liteExpiryMillis() > 0
+        && HoleIndex.of(tables, topic.id(), Topic.LITE_QUEUE).skipGap(totals.agedOffset())
+            == firstOffset) {
       effects.add(
           deadlines.add(
               Deadline.ofLiteSweep(entry.timeMillis() + topic.liteExpiryMillis(), topic.id())));

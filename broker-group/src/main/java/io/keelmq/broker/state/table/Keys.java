@@ -25,9 +25,10 @@ import java.util.Arrays;
  *            h                                the number of those
  * CATALOG    T topic name                     topic
  *            t topic id                       topic name
- *            Q topic id, queue                first offset, end offset, last run
+ *            Q topic id, queue                first offset, end offset, last run, end of the rows H
  *            Q topic id, queue, F             the finished dead letters
  *            Q topic id, queue, D             why messages were deleted, and how far they are counted
+ *            Q topic id, queue, H, end offset a gap or a range of lost messages: kind, first offset
  *            Q topic id, queue, I, group id   it has imported retries: generation, end of the leased ones
  *            Q topic id, -1, followed by, in a topic of retries or dead letters:
  *              S source, held id or offset    one of them by its original message: log index
@@ -60,7 +61,7 @@ import java.util.Arrays;
  *            Y topic id                       the consumer group whose retries the topic has
  *            L topic id, group id, queue      lock: owner, deadline. Topic 0 is the retry topic
  *            F topic id, queue, time, held id a due message that is to be forwarded
- * RUNS       topic id, queue, first offset    position of the run in the log, or a gap
+ * RUNS       topic id, queue, first offset    position of the run in the log, or a hole
  * DEDUP      p producer id                    epoch, last sequence, when last used
  *            q producer id, slot              receipt of one batch
  *            u minute, producer id            producers by last use
@@ -232,6 +233,10 @@ public final class Keys {
 
   public static byte[] deletions(long topicId, int queue) {
     return new RowWriter(14).int8('Q').int64(topicId).int32(queue).int8('D').done();
+  }
+
+  public static byte[] hole(long topicId, int queue, long toOffset) {
+    return new RowWriter(22).int8('Q').int64(topicId).int32(queue).int8('H').int64(toOffset).done();
   }
 
   public static byte[] finishedLetters(long topicId, int queue) {

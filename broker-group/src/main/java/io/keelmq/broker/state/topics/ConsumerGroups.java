@@ -830,7 +830,12 @@ public final class ConsumerGroups {
       WithdrawnOffsets.clear(
           tables, new Subscription(topic.get().id(), groupId, target.getQueue()));
     }
-    long epoch = Subscriptions.epoch(tables, groupId, topic.get().id()) + 1;
+    // After a restore, readers may still have the epochs that followed the backup.
+    long epoch =
+        Math.max(
+                Subscriptions.epoch(tables, groupId, topic.get().id()),
+                counters.get(Counters.GAP_OFFSETS))
+            + 1;
     tables.put(Table.CATALOG, Keys.epoch(groupId, topic.get().id()), Rows.int64(epoch));
     if (group.get().kind() == ConsumptionKind.OFFSET) {
       for (var target : command.getOffsetsList()) {

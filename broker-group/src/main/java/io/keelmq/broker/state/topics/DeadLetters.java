@@ -76,7 +76,7 @@ public record DeadLetters(
         Optional<StoredRun> run = Queues.runAt(tables, from.id(), queue, next);
         long behind;
         if (run.isPresent()) {
-          behind = Math.min(end, run.get().firstOffset() + run.get().count());
+          behind = Math.min(end, run.get().endOffset());
           letters.add(
               run.get()
                   .part(next, (int) (behind - next), new Source(from.id(), queue, next, 0, kept)));

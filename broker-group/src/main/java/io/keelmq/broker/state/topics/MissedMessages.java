@@ -5,6 +5,7 @@ import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.Missed.Cause;
 import io.keelmq.broker.state.model.OffsetSet;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
@@ -29,6 +30,7 @@ import java.util.TreeMap;
  *
  * <p>A message is counted once. Unread messages are counted by their range of offsets, which ends
  * at a <i>mark</i> of the queue. All others are counted when they leave their batch or their row.
+ * The offsets of the {@link QueueHoles} never count in a range.
  *
  * <p>Owned by the apply thread.
  */
@@ -142,10 +144,16 @@ public record MissedMessages(Tables tables) {
       return;
     }
     long excusedEnd = marks(at).excusedEnd();
+    QueueHoles holes = HoleIndex.of(tables, at);
     for (var stretch : deletions.get().stretches()) {
       long end = Math.min(stretch.toOffset(), toOffset);
-      long excused = excuse(at, stretch.cause(), Math.min(end, excusedEnd) - fromOffset);
-      add(at, stretch.cause(), end - fromOffset - excused, deletions.get().timeMillis());
+      long excused =
+          excuse(at, stretch.cause(), holes.countOutside(fromOffset, Math.min(end, excusedEnd)));
+      add(
+          at,
+          stretch.cause(),
+          holes.countOutside(fromOffset, end) - excused,
+          deletions.get().timeMillis());
       fromOffset = Math.max(fromOffset, end);
     }
     put(at, marks(at).withUnreadFrom(toOffset));

@@ -27,8 +27,8 @@ import java.util.Optional;
 
 /**
  * The positions of each queue's messages in the log. Offsets start at 0, and the rows cover them
- * all. The index has one row for a run of messages that are adjacent in one entry. A lite topic
- * also has {@link Gaps}.
+ * all. The index has one row for a run of messages that are adjacent in one entry. Offsets without
+ * messages have the rows of {@link Holes}.
  *
  * <p>Owned by the apply thread.
  */
@@ -50,10 +50,10 @@ public record Queues(Tables tables, Deadlines deadlines) {
         .orElse(QueueRow.EMPTY);
   }
 
-  /** The run that contains a message; empty if it is trimmed, has expired or is beyond the end. */
+  /** The run that contains a message; empty if the offset has none. */
   public static Optional<StoredRun> runAt(TableReads tables, long topicId, int queue, long offset) {
     return rowAt(tables, topicId, queue, offset)
-        .filter(run -> !run.isGap())
+        .filter(run -> !run.isHole())
         .filter(run ->
             run.count() == 1
                 || new ExpiredOffsets(tables, topicId, queue)
@@ -61,7 +61,7 @@ public record Queues(Tables tables, Deadlines deadlines) {
                     .isEmpty());
   }
 
-  /** The run or gap that covers an offset, even if its message has expired. */
+  /** The run or hole that covers an offset, even if its message has expired. */
   public static Optional<StoredRun> rowAt(TableReads tables, long topicId, int queue, long offset) {
     return rowAt(tables, topicId, queue, find(tables, topicId, queue), offset);
   }
@@ -78,7 +78,7 @@ public record Queues(Tables tables, Deadlines deadlines) {
             Keys.run(topicId, queue, bounds.firstOffset()),
             Keys.run(topicId, queue, offset))
         .map(Queues::read)
-        .filter(run -> offset < run.firstOffset() + run.count());
+        .filter(run -> offset < run.endOffset());
   }
 
   /** The offset under which the first run that ends after {@code offset} is, or will be, stored. */
@@ -115,7 +115,7 @@ public record Queues(Tables tables, Deadlines deadlines) {
       } else if (run.get().timeMillis() >= timeMillis) {
         high = Math.max(low, run.get().firstOffset());
       } else {
-        low = run.get().firstOffset() + run.get().count();
+        low = run.get().endOffset();
       }
     }
     return low;
@@ -157,7 +157,7 @@ public record Queues(Tables tables, Deadlines deadlines) {
     tables.put(
         Table.CATALOG,
         Keys.queue(topic.id(), run.queue()),
-        Rows.queue(new QueueRow(queue.firstOffset(), end, stored.firstOffset(), entry.index())));
+        Rows.queue(queue.grown(end, stored.firstOffset(), entry.index())));
     if (topic.retentionMillis() > 0 && queue.firstOffset() == queue.endOffset()) {
       effects.add(deadlines.add(trimDeadline(topic, run.queue(), entry.timeMillis())));
     }
@@ -200,9 +200,7 @@ public record Queues(Tables tables, Deadlines deadlines) {
     }
     // No log index: the bytes of the last run are in another entry, so the run is never extended.
     tables.put(
-        Table.CATALOG,
-        Keys.queue(topic.id(), number),
-        Rows.queue(new QueueRow(queue.firstOffset(), end, last, 0)));
+        Table.CATALOG, Keys.queue(topic.id(), number), Rows.queue(queue.grown(end, last, 0)));
     if (topic.retentionMillis() > 0 && queue.firstOffset() == queue.endOffset()) {
       effects.add(deadlines.add(trimDeadline(topic, number, entry.timeMillis())));
     }
@@ -230,7 +228,7 @@ public record Queues(Tables tables, Deadlines deadlines) {
     Timeline timeline = TimelineRow.read(tables);
     for (var candidate : oldestRuns(entry, timeline, topic, queue, firstOffset, toOffset)) {
       StoredRun run = read(candidate);
-      if (run.firstOffset() + run.count() > toOffset) {
+      if (run.endOffset() > toOffset) {
         toOffset = firstOffset;
         break;
       }
@@ -242,7 +240,7 @@ public record Queues(Tables tables, Deadlines deadlines) {
       }
       tables.delete(Table.RUNS, candidate.key());
       RetryIndex.trimmed(tables, topic.id(), queue, run);
-      firstOffset = run.firstOffset() + run.count();
+      firstOffset = run.endOffset();
     }
     tables.put(Table.CATALOG, Keys.queue(topic.id(), queue), Rows.queue(row.from(firstOffset)));
     if (!isOfRetries) {
@@ -281,7 +279,7 @@ public record Queues(Tables tables, Deadlines deadlines) {
       if (!timeline.isExpired(last.timeMillis(), topic.retentionMillis(), entry.timeMillis())) {
         break;
       }
-      next = last.firstOffset() + last.count();
+      next = last.endOffset();
     }
     return rows;
   }

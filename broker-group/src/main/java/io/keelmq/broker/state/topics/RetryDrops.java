@@ -6,6 +6,7 @@ import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
+import io.keelmq.broker.state.model.StateRecords.Source;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
@@ -127,6 +128,45 @@ public record RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) 
     retriesOf(part, at, offset).forEach(retry -> drop(entry, part, retry));
   }
 
+  /**
+   * Ends a delayed row whose body is lost. Does nothing with a half message, whose body is never
+   * archived.
+   */
+  public void loseHeld(LogEntryInfo entry, Topic topic, HeldRun lost) {
+    var recall = RecallMessage.newBuilder().setTopic(topic.name()).setHeld(lost.id().toProto());
+    if (held.recall(entry, recall.build()).reply() instanceof Reply.Done) {
+      countLost(entry, topic, lost.queue(), lost.run());
+    }
+  }
+
+  /** Ends a retry or a dead letter whose body is lost. Call it while the run is stored. */
+  public void loseRun(LogEntryInfo entry, Topic topic, int queue, StoredRun run) {
+    if (run.source().isPresent()
+        && run.firstOffset() >= RetryTopics.consumed(tables, topic)
+        && RetryMarks.isOpen(tables, topic.id(), run.firstOffset())) {
+      countLost(entry, topic, queue, run);
+    }
+    RetryIndex.trimmed(tables, topic.id(), queue, run);
+  }
+
+  /** A retry counts at the topic of its original message, unless that message is still unread. */
+  private void countLost(LogEntryInfo entry, Topic part, int queue, StoredRun run) {
+    ConsumerGroups.find(tables, RetryTopics.groupId(tables, part))
+        .ifPresent(group -> {
+          Source source = run.source().orElse(new Source(part.id(), queue, -1));
+          var at = new Subscription(source.topicId(), group.id(), source.queue());
+          if (isWanted(at) && source.offset() < MissedMessages.position(tables, at, group)) {
+            new MissedMessages(tables).add(at, Missed.Cause.LOST, run.count(), entry.timeMillis());
+          }
+        });
+  }
+
+  /** After the end of a subscription or a topic, the group does not want its messages. */
+  private boolean isWanted(Subscription source) {
+    return Topics.find(tables, source.topicId()).isPresent()
+        && Subscriptions.exists(tables, source.groupId(), source.topicId());
+  }
+
   /** Returns true when a part has nothing more to drop. */
   public boolean step(LogEntryInfo entry, long partId) {
     Optional<Topic> part = Topics.find(tables, partId);
@@ -182,10 +222,7 @@ public record RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) 
   private void drop(LogEntryInfo entry, Topic part, TableReads.Row row) {
     var retry = RetryIndex.Entry.of(row);
     Subscription source = RetryIndex.source(row, RetryTopics.groupId(tables, part));
-    // After the end of a subscription or a topic, the group does not want its messages.
-    if (Topics.find(tables, source.topicId()).isPresent()
-        && Subscriptions.exists(tables, source.groupId(), source.topicId())
-        && openRun(part, retry).isPresent()) {
+    if (isWanted(source) && openRun(part, retry).isPresent()) {
       new MissedMessages(tables).add(source, Missed.Cause.RESET, 1, entry.timeMillis());
     }
     drop(entry, part, retry);

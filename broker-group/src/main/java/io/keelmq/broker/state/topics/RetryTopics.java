@@ -60,7 +60,7 @@ public final class RetryTopics {
   }
 
   /** The consumer group whose retries a topic has; 0 for other topics. */
-  static long groupId(TableReads tables, Topic topic) {
+  public static long groupId(TableReads tables, Topic topic) {
     return topic.name().startsWith(Names.RETRIES)
         ? Rows.int64(tables.get(Table.CATALOG, Keys.retryTopic(topic.id())), 0)
         : 0;

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.topics;
 
+import io.keelmq.broker.state.model.Hole;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Missed.Cause;
@@ -72,7 +73,7 @@ public record Trims(Tables tables, Deadlines deadlines) {
     int gone = 0;
     for (var candidate : tables.range(Table.RUNS, first, end, most)) {
       StoredRun run = Queues.read(candidate);
-      long behind = run.firstOffset() + run.count();
+      long behind = run.endOffset();
       boolean isCut =
           behind > trim.getToOffset() && run.firstOffset() < trim.getToOffset() && trim.hasPurge();
       if ((behind > trim.getToOffset() && !isCut) || isTooYoung(entry, run, trim)) {
@@ -103,12 +104,12 @@ public record Trims(Tables tables, Deadlines deadlines) {
     return gone + 1;
   }
 
-  /** What a purge leaves of a run. It is a gap if only messages of expired names are left. */
+  /** What a purge leaves of a run. It is a hole if only messages of expired names are left. */
   private StoredRun rest(Trim trim, StoredRun run, long fromOffset) {
     StoredRun rest = run.from(fromOffset);
     var expired = new ExpiredOffsets(tables, trim.getTopicId(), trim.getQueue());
-    return expired.between(fromOffset, fromOffset + rest.count()).size() == rest.count()
-        ? StoredRun.gap(fromOffset, rest.count(), rest.timeMillis())
+    return !rest.isHole() && expired.between(fromOffset, rest.endOffset()).size() == rest.count()
+        ? rest.asHole(Hole.Kind.EXPIRED)
         : rest;
   }
 

@@ -99,10 +99,10 @@ class ExpiredLiteMessagesTest {
 
   /** The first offsets of the rows that refer to the log. */
   private static List<Long> bodies(LiteScript lite) {
-    return rows(lite).stream().filter(row -> !row.isGap()).map(StoredRun::firstOffset).toList();
+    return rows(lite).stream().filter(row -> !row.isHole()).map(StoredRun::firstOffset).toList();
   }
 
   private static List<StoredRun> rows(LiteScript lite) {
-    return lite.script().view.runsAndGaps(lite.topicId(), 0, 0, 2_000);
+    return lite.script().view.runsAndHoles(lite.topicId(), 0, 0, 2_000);
   }
 }

@@ -37,18 +37,21 @@ import io.keelmq.testing.Seeds;
 import io.keelmq.v1.LiteStart;
 import io.keelmq.v1.log.ArchivedObject;
 import io.keelmq.v1.log.ChangeArchive;
+import io.keelmq.v1.log.GiveUpBodies;
 import io.keelmq.v1.log.GrantLeases;
 import io.keelmq.v1.log.JoinReplica;
 import io.keelmq.v1.log.KeepObjects;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.LogEntryHeader;
 import io.keelmq.v1.log.LogOffsets;
+import io.keelmq.v1.log.LostBody;
 import io.keelmq.v1.log.PlaceTopic;
 import io.keelmq.v1.log.PutTopic;
 import io.keelmq.v1.log.RaiseFeatureLevel;
 import io.keelmq.v1.log.RecordMembers;
 import io.keelmq.v1.log.RecordStore;
 import io.keelmq.v1.log.RunHeader;
+import io.keelmq.v1.log.RunKey;
 import io.keelmq.v1.log.SendMessages;
 import io.keelmq.v1.log.SettleLeases;
 import io.keelmq.v1.log.StoreRecord;
@@ -123,6 +126,13 @@ class LogEntryBytesTest {
                   .addForget("b")),
           Commands.of(RecordStore.newBuilder().setRecord(StoreRecord.newBuilder().setMarker(-1))),
           Commands.of(KeepObjects.newBuilder().setExpectedUntilMillis(0)),
+          Commands.of(
+              GiveUpBodies.newBuilder()
+                  .addBodies(
+                      LostBody.newBuilder()
+                          .setLogIndex(7)
+                          .setPosition(1)
+                          .setRun(RunKey.newBuilder().setFirstOffset(1L << 52)))),
           LiteScript.createTopic(1, 2),
           LiteScript.alterExpiry(0),
           LiteScript.createGroup("g", new LiteBinding("t", true, false, 7, true, false), 3),

@@ -26,6 +26,7 @@ import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.topics.ConsumerGroups;
 import io.keelmq.broker.state.topics.DeadLetters;
+import io.keelmq.broker.state.topics.HoleIndex;
 import io.keelmq.broker.state.topics.WithdrawnOffsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -152,7 +153,10 @@ public final class LeaseRowChecks {
   }
 
   private static void outstanding(MapTables tables, Subscription at, Of of) {
-    OffsetSet asked = OffsetSet.range(0, (int) of.cursor.nextOffset() + 1);
+    OffsetSet asked =
+        HoleIndex.of(tables, at)
+            .outside(0, of.cursor.nextOffset())
+            .plus(OffsetSet.of(of.cursor.nextOffset()));
     OffsetSet expected =
         OffsetSet.of(of.cursor.nextOffset()).minus(WithdrawnOffsets.find(tables, at));
     for (LeaseBatch batch : of.batches) {

@@ -187,7 +187,7 @@ class LiteModelTest {
     OffsetSet earlier = living.between(0, offset);
     OffsetSet later = living.minus(earlier);
     assertEquals(
-        later.isEmpty() ? endOffset : later.first(), view.skipExpired(topic.id(), 0, offset));
+        later.isEmpty() ? endOffset : later.first(), view.nextMessage(topic.id(), 0, offset));
     assertEquals(
         earlier.isEmpty() ? -1 : earlier.last(),
         view.runBefore(topic.id(), 0, offset)

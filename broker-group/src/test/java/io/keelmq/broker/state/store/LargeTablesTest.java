@@ -74,7 +74,9 @@ class LargeTablesTest {
         }
       }
       tables.put(
-          Table.CATALOG, Keys.queue(1, queue), Rows.queue(new Rows.QueueRow(DELETED, end, 0, 0)));
+          Table.CATALOG,
+          Keys.queue(1, queue),
+          Rows.queue(new Rows.QueueRow(DELETED, end, 0, 0, 0)));
     }
     tables.commit();
     var state = new StateView(tables.committed());

@@ -2,10 +2,13 @@ package io.keelmq.broker.state.testing;
 
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.ChangedRows;
+import io.keelmq.broker.state.machine.QueueLag;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.CommandOrigin;
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.LogEntryInfo;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Placing;
@@ -17,6 +20,7 @@ import io.keelmq.broker.state.table.Tables;
 import io.keelmq.v1.log.LogCommand;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
@@ -79,6 +83,24 @@ public final class StateScript {
     return this;
   }
 
+  /** Continues as a new cluster from these rows, so long after their last entry. */
+  public StateScript restoreAfter(long millis) {
+    BrokerState.beginNewCluster(tables, view.applied().timeMillis() + millis, () -> {});
+    return restart();
+  }
+
+  /** Lets time pass, and serves the deadlines. */
+  public void pass(long millis) {
+    long end = timeMillis + millis;
+    for (var due = view.nextDueMillis();
+        due.orElse(Long.MAX_VALUE) <= end;
+        due = view.nextDueMillis()) {
+      timeMillis = Math.max(timeMillis, due.getAsLong());
+      apply(TestCommands.advanceTime());
+    }
+    timeMillis = end;
+  }
+
   public Reply apply(LogCommand command) {
     return outcome(Optional.empty(), command).reply();
   }
@@ -130,6 +152,28 @@ public final class StateScript {
       }
       replayed.finish(fed.entry());
     }
+  }
+
+  public long topicId(String topic) {
+    return view.topic(topic).orElseThrow().id();
+  }
+
+  /** Of the topic's first queue. */
+  public QueueLag lag(String group, String topic) {
+    return QueueLag.of(
+            view, view.consumerGroup(group).orElseThrow(), view.topic(topic).orElseThrow())
+        .getFirst();
+  }
+
+  public Map<Missed.Cause, Long> missed(String group, String topic) {
+    return view.missed(view.consumerGroup(group).orElseThrow().id(), topicId(topic)).counts();
+  }
+
+  /** Commits in the topic's first queue, as a Remoting consumer does. */
+  public void commit(String group, String topic, long offset) {
+    apply(
+        TestCommands.setOffsets(
+            group, topic, List.of(TestCommands.commit(0, offset, Commands.ANY_EPOCH))));
   }
 
   /** The current log time. */

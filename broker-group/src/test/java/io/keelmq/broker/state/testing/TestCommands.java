@@ -19,6 +19,7 @@ import io.keelmq.broker.state.model.PlacedCommand;
 import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Run;
 import io.keelmq.broker.state.model.Spread;
+import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.v1.AlterTopicRequest;
@@ -44,6 +45,7 @@ import io.keelmq.v1.log.EndSubscription;
 import io.keelmq.v1.log.EndTransaction;
 import io.keelmq.v1.log.FinishDeadLetters;
 import io.keelmq.v1.log.FollowClocks;
+import io.keelmq.v1.log.GiveUpBodies;
 import io.keelmq.v1.log.GrantLeases;
 import io.keelmq.v1.log.Guarded;
 import io.keelmq.v1.log.HandOver;
@@ -60,6 +62,7 @@ import io.keelmq.v1.log.LocateSend;
 import io.keelmq.v1.log.LockChange;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.LogQueueOffset;
+import io.keelmq.v1.log.LostBody;
 import io.keelmq.v1.log.MarkRetries;
 import io.keelmq.v1.log.NotePull;
 import io.keelmq.v1.log.OpenGroupTopic;
@@ -1097,6 +1100,18 @@ public final class TestCommands {
 
   public static LogCommand relocateBodies(List<RelocatedBody> bodies) {
     return Commands.of(RelocateBodies.newBuilder().addAllBodies(bodies));
+  }
+
+  /** Gives up runs of one queue. */
+  public static LogCommand giveUp(long topicId, int queue, List<StoredRun> runs) {
+    var command = GiveUpBodies.newBuilder();
+    runs.forEach(
+        run -> command.addBodies(lost(run).setRun(runKey(topicId, queue, run.firstOffset()))));
+    return Commands.of(command);
+  }
+
+  public static LostBody.Builder lost(StoredRun run) {
+    return LostBody.newBuilder().setLogIndex(run.logIndex()).setPosition(run.position());
   }
 
   public static Trim bySize(long retentionBytes) {

@@ -2,13 +2,13 @@ package io.keelmq.client.bulk;
 
 import io.keelmq.client.Unavailable;
 import io.keelmq.v1.Code;
-import io.keelmq.v1.OffsetRange;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.TopicDescription;
 import io.keelmq.v1.TopicLoss;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.TreeMap;
 
 /**
  * The messages of a bulk action, by their offsets. It is fixed before the operator confirms it, so
@@ -37,7 +37,7 @@ public record Selection(String topic, List<Range> ranges) {
   }
 
   /**
-   * All retained messages of a topic, without finished dead letters.
+   * All retained messages of a topic, without finished dead letters and the offsets of holes.
    *
    * @throws Unavailable if the description lacks the queues of a broker group
    */
@@ -56,11 +56,16 @@ public record Selection(String topic, List<Range> ranges) {
   }
 
   private static List<Range> open(QueueState queue) {
+    var absent = new TreeMap<Long, Long>();
+    queue
+        .getFinishedList()
+        .forEach(some -> absent.put(some.getFirst(), some.getFirst() + some.getCount()));
+    queue.getHolesList().forEach(hole -> absent.put(hole.getFromOffset(), hole.getToOffset()));
     var ranges = new ArrayList<Range>();
     long from = queue.getFirstOffset();
-    for (OffsetRange finished : queue.getFinishedList()) {
-      ranges.add(new Range(queue.getQueue(), from, Math.max(from, finished.getFirst())));
-      from = Math.max(from, finished.getFirst() + finished.getCount());
+    for (var some : absent.entrySet()) {
+      ranges.add(new Range(queue.getQueue(), from, Math.max(from, some.getKey())));
+      from = Math.max(from, some.getValue());
     }
     ranges.add(new Range(queue.getQueue(), from, Math.max(from, queue.getEndOffset())));
     return ranges;

@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -25,6 +26,9 @@ final class OwedSendBacks implements Commits.Store {
   /** Of one queue. Further ones are kept as a range, and all its messages are sent back. */
   static final int MAX_OFFSETS = 128;
 
+  /** Offsets that are further apart have a gap between them, which no range may include. */
+  private static final long NEAR = 1L << 30;
+
   /** Stores a send-back. It does not throw, and fails only if a repeat may succeed. */
   @FunctionalInterface
   interface Attempt {
@@ -39,24 +43,32 @@ final class OwedSendBacks implements Commits.Store {
   /** Has the low bits of offsets, as addresses do. */
   private static final class Debt {
     final TreeSet<Long> offsets = new TreeSet<>();
-    long restFrom;
-    long restTo;
+
+    /** The ends of the ranges, by their first offsets. */
+    final TreeMap<Long, Long> rest = new TreeMap<>();
+
     Attempt attempt;
 
     void add(long offset) {
       if (offsets.size() < MAX_OFFSETS) {
         offsets.add(offset);
       } else {
-        boolean isFirst = restFrom == restTo;
-        restFrom = isFirst ? offset : Math.min(restFrom, offset);
-        restTo = isFirst ? offset + 1 : Math.max(restTo, offset + 1);
+        var near = rest.subMap(offset - NEAR, offset + NEAR);
+        long from = near.isEmpty() ? offset : Math.min(offset, near.firstKey());
+        long to = near.values().stream().reduce(offset + 1, Math::max);
+        near.clear();
+        rest.put(from, to);
       }
     }
 
     void remove(long offset) {
       offsets.remove(offset);
-      while (restFrom < restTo && offsets.size() < MAX_OFFSETS) {
-        offsets.add(restFrom++);
+      while (!rest.isEmpty() && offsets.size() < MAX_OFFSETS) {
+        var range = rest.pollFirstEntry();
+        offsets.add(range.getKey());
+        if (range.getKey() + 1 < range.getValue()) {
+          rest.put(range.getKey() + 1, range.getValue());
+        }
       }
     }
   }
@@ -118,8 +130,7 @@ final class OwedSendBacks implements Commits.Store {
       return false;
     }
     long lowest =
-        Math.min(
-            debt.offsets.first(), debt.restFrom < debt.restTo ? debt.restFrom : Long.MAX_VALUE);
+        Math.min(debt.offsets.first(), debt.rest.isEmpty() ? Long.MAX_VALUE : debt.rest.firstKey());
     return key.start().at(lowest).offsetBelow(commit.getOffset()).isPresent();
   }
 

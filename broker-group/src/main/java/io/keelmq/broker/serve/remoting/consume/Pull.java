@@ -308,7 +308,10 @@ final class Pull {
       throw Failures.conflict(at.group());
     }
     long safe = Math.max(firstOffset(found), session.offset.safeOffset());
-    if (found.getExists() && readsAnotherTopic(found) && query.offset() > safe) {
+    if (found.getExists()
+        && readsAnotherTopic(found)
+        && query.offset() > safe
+        && !found.getInGap()) {
       session.offset.moved(Map.of(), safe);
       answer(ResponseCode.OFFSET_OUT_OF_RANGE, "the topic was created again", found, safe);
     } else if (query.offset() < 0 && found.hasProgress()) {
@@ -435,7 +438,11 @@ final class Pull {
 
   private void respond(Pulled pulled) {
     FetchResponse found = pulled.found();
-    long nextOffset = found.getExists() ? link.start() + pulled.nextOffset() : query.offset();
+    // A restored queue may end after a gap, although the layout has a successor for it.
+    long nextOffset =
+        found.getExists()
+            ? Math.min(link.end(), link.start() + pulled.nextOffset())
+            : query.offset();
     if (pulled.messages() > 0) {
       permit.delivered(pulled.messages(), pulled.recordBytes());
       pulled.count(context, home(), query);
@@ -454,12 +461,13 @@ final class Pull {
     if (found.getSealed() && offsetInLink() >= found.getEndOffset()) {
       afterLink(found);
     } else if (found.getExists() && offsetInLink() > found.getEndOffset()) {
-      // The leader has confirmed the end, so the offset belongs to an earlier topic of this name.
+      // The leader has confirmed the end, so the offset belongs to an earlier topic of this name,
+      // or to a queue that is newer than the backup of this cluster.
       answer(
           ResponseCode.OFFSET_OUT_OF_RANGE,
           "the queue ends at offset " + endOffset(found),
           found,
-          firstOffset(found));
+          Math.max(firstOffset(found), committed(found)));
     } else if (found.getExists() && query.offset() < 0) {
       answer(ResponseCode.NOTHING_MATCHED, "", found, firstOffset(found));
     } else if (nextOffset != query.offset() || pulled.deniedSource().isPresent()) {
@@ -469,6 +477,12 @@ final class Pull {
     } else {
       idle(found);
     }
+  }
+
+  /** The offset of the consumer's group; 0 if it has none in this link. */
+  private long committed(FetchResponse found) {
+    long inLink = found.getProgress().getCommittedOffset();
+    return inLink > 0 ? link.start() + inLink : 0;
   }
 
   /** Ends with an error that clients retry. "No new message" would say that the queue ends here. */

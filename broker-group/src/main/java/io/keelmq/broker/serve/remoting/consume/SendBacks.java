@@ -224,9 +224,14 @@ record SendBacks(
         FetchRequest.newBuilder().setTopic(topic).setQueue(address.queue()).setConfirmEnd(true);
     // The address has only the low bits of the offset. The end of the queue supplies the others.
     return QueueLookup.fetch(
-            home, fetch.clone().setOffset(address.lowOffset()).setConsumerGroup(wish.group()))
+            home,
+            fetch
+                .clone()
+                .setOffset(address.lowOffset())
+                .setListHoles(true)
+                .setConsumerGroup(wish.group()))
         .thenCompose(bounds -> {
-          OptionalLong offset = address.offsetBelow(bounds.getEndOffset());
+          OptionalLong offset = address.offsetBelow(bounds.getEndOffset(), bounds.getHolesList());
           if (offset.isEmpty()) {
             return completedFuture(Optional.empty());
           }

@@ -1,6 +1,8 @@
 package io.keelmq.broker.serve.remoting.message;
 
 import io.keelmq.common.ResourceNames;
+import io.keelmq.v1.QueueHole;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -65,7 +67,23 @@ public record MessageAddress(boolean retry, int topicHash, int queue, long lowOf
     return topicHash == hash(topic) && retry == topic.startsWith(ResourceNames.RETRIES);
   }
 
-  /** The latest offset with these low bits in a queue that ends at {@code endOffset}, exclusive. */
+  /**
+   * The latest offset with these low bits that is in none of a queue's holes.
+   *
+   * @param endOffset of the queue, exclusive
+   * @param holes ascending
+   */
+  public OptionalLong offsetBelow(long endOffset, List<QueueHole> holes) {
+    OptionalLong offset = offsetBelow(endOffset);
+    for (QueueHole hole : holes.reversed()) {
+      if (offset.orElse(-1) >= hole.getFromOffset() && offset.orElse(-1) < hole.getToOffset()) {
+        offset = offsetBelow(hole.getFromOffset());
+      }
+    }
+    return offset;
+  }
+
+  /** The latest offset with these low bits that is below {@code endOffset}. */
   public OptionalLong offsetBelow(long endOffset) {
     long offset = endOffset - 1 - ((endOffset - 1 - lowOffset) & OFFSET_MASK);
     return offset < 0 ? OptionalLong.empty() : OptionalLong.of(offset);

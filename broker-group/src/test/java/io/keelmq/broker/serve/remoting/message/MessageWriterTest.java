@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.keelmq.broker.serve.rpc.StoredRecord;
 import io.keelmq.common.MessageLimits;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.QueueHole;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -144,6 +145,9 @@ class MessageWriterTest {
     assertEquals(OptionalLong.of(offset), address.offsetBelow(offset + 1));
     assertEquals(OptionalLong.of(offset - (1L << 36)), address.offsetBelow(offset));
     assertEquals(OptionalLong.empty(), address.offsetBelow(9));
+    var gap = QueueHole.newBuilder().setFromOffset(offset + 1).setToOffset(offset + (5L << 36) + 7);
+    assertEquals(
+        OptionalLong.of(offset), address.offsetBelow(gap.getToOffset() + 9, List.of(gap.build())));
     assertEquals(Optional.empty(), MessageAddress.parse(MessageAddress.PENDING));
     assertEquals("0A0000C800001F9100000000000000FF", HOST.messageId(255));
   }
