@@ -1,11 +1,14 @@
 package io.keelmq.broker.archive;
 
+import com.google.common.collect.ImmutableSortedMap;
+import com.google.common.collect.Maps;
 import io.keelmq.common.ConfigurationException;
 import io.keelmq.server.Settings;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,14 +19,18 @@ import java.util.regex.Pattern;
 /**
  * The settings of the archive. Immutable.
  *
- * @param url without a slash at its end; it contains no secret
+ * @param location the settings that say where the store is, by their keys. They contain no secret
+ *     and no name of a local file of credentials
  * @param after the age at which messages move to the archive. If it is empty, the broker reads what
  *     is archived, and adds nothing
  * @param grace how long an object stays after its last message was deleted
  * @param store creates the store, which the caller closes. This makes no connection
  */
 public record ArchiveOptions(
-    String url, Optional<Duration> after, Duration grace, Supplier<ObjectStore> store) {
+    Map<String, String> location,
+    Optional<Duration> after,
+    Duration grace,
+    Supplier<ObjectStore> store) {
   private static final String URL = "archive.url";
   private static final String AFTER = "archive.after";
   private static final String GRACE = "archive.grace";
@@ -61,6 +68,16 @@ public record ArchiveOptions(
               "",
               "File with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without it, they come from the environment."));
 
+  public ArchiveOptions {
+    location = ImmutableSortedMap.copyOf(location);
+  }
+
+  /** For a store that its URL alone locates. */
+  public ArchiveOptions(
+      String url, Optional<Duration> after, Duration grace, Supplier<ObjectStore> store) {
+    this(Map.of(URL, url), after, grace, store);
+  }
+
   /**
    * @return empty if there is no archive
    * @throws ConfigurationException naming the key, what was expected and found
@@ -77,12 +94,19 @@ public record ArchiveOptions(
             ? Optional.of(settings.duration(AFTER, Duration.ofSeconds(1), Duration.ofDays(3_650)))
             : Optional.empty();
     String url = settings.string(URL).replaceFirst("(?<=[^/])/$", "");
-    return Optional.of(
-        new ArchiveOptions(
-            url,
-            after,
-            settings.duration(GRACE, Duration.ofSeconds(1), Duration.ofDays(3_650)),
-            url.startsWith("file:///") ? files(settings, url) : s3(settings, url, environment)));
+    Duration grace = settings.duration(GRACE, Duration.ofSeconds(1), Duration.ofDays(3_650));
+    if (url.startsWith("file:///")) {
+      return Optional.of(new ArchiveOptions(url, after, grace, files(settings, url)));
+    }
+    Supplier<ObjectStore> store = s3(settings, url, environment);
+    var location = new HashMap<>(Maps.toMap(List.of(ENDPOINT, REGION, STYLE), settings::string));
+    location.put(URL, url);
+    return Optional.of(new ArchiveOptions(location, after, grace, store));
+  }
+
+  /** It has no slash at its end. */
+  public String url() {
+    return location.get(URL);
   }
 
   private static Supplier<ObjectStore> files(Settings settings, String url) {

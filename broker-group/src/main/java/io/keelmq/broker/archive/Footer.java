@@ -28,6 +28,9 @@ record Footer(List<ChunkEntry> chunks, List<Extent> pages, List<BodyAddress> pag
 
   private static final int TRAILER_BYTES = 16;
 
+  /** The footer of the largest segment has a few MiB. A damaged trailer must not fill the heap. */
+  private static final int MAX_BYTES = 16 << 20;
+
   /** A chunk with bodies of the queues from {@code first} to {@code last}, inclusive. */
   record ChunkEntry(Extent extent, QueueKey first, QueueKey last) {}
 
@@ -38,14 +41,32 @@ record Footer(List<ChunkEntry> chunks, List<Extent> pages, List<BodyAddress> pag
     var extent = new Extent(position, bytes, object.checksum());
     byte[] content = extent.checked(object.name(), Arrays.copyOf(tail, bytes));
     if (!Arrays.equals(tail, bytes, tail.length, trailer(extent), 0, TRAILER_BYTES)) {
-      throw ArchiveException.damaged(
-          object.name(), "its trailer is not that of format version " + VERSION);
+      throw otherTrailer(object.name());
     }
     try {
       return decode(CodedInputStream.newInstance(content));
     } catch (IOException e) {
       throw ArchiveException.damaged(object.name(), "its footer is malformed: " + e.getMessage());
     }
+  }
+
+  /** See {@link ObjectCheck#describe}. */
+  static ArchiveObject describe(ObjectStore store, String name) throws ArchiveException {
+    long bytes = store.size(name);
+    if (bytes < TRAILER_BYTES) {
+      throw ArchiveException.damaged(name, "it has only " + bytes + " bytes");
+    }
+    var trailer = ByteBuffer.wrap(store.get(name, bytes - TRAILER_BYTES, TRAILER_BYTES));
+    int footerBytes = trailer.getInt();
+    int checksum = trailer.getInt();
+    if (trailer.getInt() != VERSION || trailer.getInt() != MAGIC) {
+      throw otherTrailer(name);
+    }
+    if (footerBytes < 0 || footerBytes > Math.min(MAX_BYTES, bytes - TRAILER_BYTES)) {
+      throw ArchiveException.damaged(
+          name, "a footer of %d bytes does not fit its %d bytes".formatted(footerBytes, bytes));
+    }
+    return new ArchiveObject(name, bytes, footerBytes + TRAILER_BYTES, checksum);
   }
 
   /** The last bytes of an object. With them, a program can read it without the broker's rows. */
@@ -96,6 +117,10 @@ record Footer(List<ChunkEntry> chunks, List<Extent> pages, List<BodyAddress> pag
 
   long heapBytes() {
     return 128 + 110L * chunks.size() + 70L * pages.size();
+  }
+
+  private static ArchiveException otherTrailer(String name) {
+    return ArchiveException.damaged(name, "its trailer is not that of format version " + VERSION);
   }
 
   private static Footer decode(CodedInputStream in) throws IOException {

@@ -9,6 +9,13 @@ public final class ObjectCheck {
   private ObjectCheck() {}
 
   /**
+   * Reads the size and the trailer of an object that no row names. It checks no other byte. Blocks.
+   */
+  public static ArchiveObject describe(ObjectStore store, String name) throws ArchiveException {
+    return Footer.describe(store, name);
+  }
+
+  /**
    * Fetches every byte, compares all checksums, inflates all blocks, and looks up every body in the
    * index. Blocks. It holds the index and a few MiB in memory.
    *

@@ -77,7 +77,9 @@ class ArchiveOptionsTest {
             folder.resolve("keys"),
             "[default]\r\naws_access_key_id = a\r\nexport AWS_SECRET_ACCESS_KEY='b/+='\r\n");
 
-    assertEquals("s3://old/a", of(S3, environment).url());
+    assertEquals(
+        "{archive.s3.endpoint=http://127.0.0.1, archive.s3.region=us-east-1, archive.s3.style=path, archive.url=s3://old/a}",
+        of(S3, environment).location().toString());
     assertEquals(
         new S3Keys("a", "b/+=", Optional.empty()),
         S3Keys.source(Optional.of(file), environment).get());

@@ -18,8 +18,11 @@ final class MemoryStore implements ObjectStore {
   }
 
   @Override
-  public long size(String name) {
-    throw new UnsupportedOperationException("readers know the size");
+  public long size(String name) throws ArchiveException {
+    if (!objects.containsKey(name)) {
+      throw ArchiveException.missing(name);
+    }
+    return objects.get(name).length;
   }
 
   @Override

@@ -100,6 +100,20 @@ class ObjectFormatTest {
     assertDamaged(object, store.objects.get("o"));
   }
 
+  @Test
+  void itsTrailerDescribesAnObject() throws IOException {
+    ArchiveObject object = write(SampleRun.log(random, 1, 20, 3, 60));
+    byte[] good = store.objects.get("o");
+    byte[] hugeFooter = good.clone();
+    hugeFooter[good.length - 15]++;
+
+    assertEquals(object, ObjectCheck.describe(store, "o"));
+    for (byte[] bad : List.of(new byte[3], Arrays.copyOf(good, good.length - 1), hugeFooter)) {
+      store.objects.put("o", bad);
+      FileStoreTest.assertFails(Kind.DAMAGED, () -> ObjectCheck.describe(store, "o"));
+    }
+  }
+
   /** Another version of zstd may write other frames, so only the reading is compared. */
   @Test
   void readsTheGoldenObjectOfVersion1() throws IOException {
