@@ -341,6 +341,7 @@ class ArchitectureTest {
           "server.Ticks",
           "broker.app.BrokerMain",
           "nameserver.NameServerMain",
+          "broker.replica.RestoredFolders",
           // Its factories for tests choose it too.
           "edge.guard.EdgeSecurity",
           // It ends the process, whatever has become of the servers in it.

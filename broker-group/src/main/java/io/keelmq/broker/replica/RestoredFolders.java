@@ -21,6 +21,7 @@ import io.keelmq.broker.replica.jraft.RaftProperties;
 import io.keelmq.broker.replica.snapshot.SnapshotInfo;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Features;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.store.RocksTables;
@@ -30,6 +31,7 @@ import io.keelmq.common.BackupSet;
 import io.keelmq.common.DamagedBackupException;
 import io.keelmq.raftlog.disk.Disk;
 import io.keelmq.raftlog.disk.RealDisk;
+import io.keelmq.server.Scheduler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,9 +82,10 @@ public final class RestoredFolders implements BackupRestorer {
     Files.createDirectories(target);
     Path work = target.resolve(WORK);
     try {
+      var features = new TreeMap<String, Features>();
       var saved = new ArrayList<SavedCatalogue>();
       for (Source source : sources.values()) {
-        saved.add(withoutMembers(source, work.resolve(source.plan().brokerGroup())));
+        saved.add(withoutMembers(source, work.resolve(source.plan().brokerGroup()), features));
       }
       List<String> groups = SavedCatalogue.toRestore(saved, layout.without());
       requireUsed(layout, sources);
@@ -97,6 +100,7 @@ public final class RestoredFolders implements BackupRestorer {
               source.manifest(),
               source.folder(),
               work.resolve(group).resolve(ROWS),
+              features.get(group),
               source.plan(),
               member.node(),
               folder);
@@ -237,22 +241,30 @@ public final class RestoredFolders implements BackupRestorer {
    * Writes the rows of the backup, without those of the old cluster's members, to {@link #ROWS} in
    * the folder {@code work}.
    */
-  private static SavedCatalogue withoutMembers(Source source, Path work) throws IOException {
+  private static SavedCatalogue withoutMembers(
+      Source source, Path work, Map<String, Features> features) throws IOException {
     // Refuses a newer feature level before its rows are read.
-    about(source.manifest(), source.folder(), source.plan());
+    about(source.manifest(), source.folder());
     Path copy = Files.createDirectories(work.resolve("copy"));
     copyFiles(source.folder().resolve(SnapshotFile.ROWS), copy);
     try (RocksTables tables = RocksTables.open(work.resolve("store"))) {
       tables.restore(copy);
-      BrokerState.beginNewCluster(tables);
+      BrokerState.beginNewCluster(tables, Scheduler.SYSTEM.wall().millis(), tables::commit);
       tables.commit();
       tables.checkpoint(work.resolve(ROWS));
+      features.put(source.plan().brokerGroup(), new StateView(tables.committed()).features());
       return SavedCatalogue.of(source.plan().brokerGroup(), new StateView(tables.committed()));
     }
   }
 
   private static void write(
-      BackupManifest manifest, Path backup, Path rows, Plan plan, String node, Path folder)
+      BackupManifest manifest,
+      Path backup,
+      Path rows,
+      Features features,
+      Plan plan,
+      String node,
+      Path folder)
       throws IOException {
     Path snapshot =
         folder
@@ -274,7 +286,9 @@ public final class RestoredFolders implements BackupRestorer {
         add(table, whole(snapshot, file));
       }
     }
-    about(manifest, backup, plan).write(DISK, snapshot.resolve(SnapshotFile.ABOUT));
+    SnapshotInfo old = about(manifest, backup);
+    new SnapshotInfo(plan.clusterId(), old.group(), old.index(), old.applied(), features)
+        .write(DISK, snapshot.resolve(SnapshotFile.ABOUT));
     add(table, whole(snapshot, snapshot.resolve(SnapshotFile.ABOUT)));
     table.setMeta(meta(manifest, plan));
     Path listing = snapshot.resolve(Snapshot.JRAFT_SNAPSHOT_META_FILE);
@@ -293,8 +307,7 @@ public final class RestoredFolders implements BackupRestorer {
     new IdentityFile(folder).write(new ReplicaIdentity(plan, node, Stage.REJOINING));
   }
 
-  private static SnapshotInfo about(BackupManifest manifest, Path backup, Plan plan)
-      throws IOException {
+  private static SnapshotInfo about(BackupManifest manifest, Path backup) throws IOException {
     SnapshotInfo old = SnapshotInfo.read(backup.resolve(SnapshotFile.ABOUT));
     if (old.index() != manifest.index() || !old.group().equals(manifest.brokerGroup())) {
       throw new DamagedBackupException(
@@ -303,8 +316,7 @@ public final class RestoredFolders implements BackupRestorer {
                   backup, manifest.brokerGroup(), manifest.index(), old.group(), old.index()));
     }
     UnsupportedLevelException.require(VERSION, old.features(), "the backup " + backup);
-    return new SnapshotInfo(
-        plan.clusterId(), old.group(), old.index(), old.applied(), old.features());
+    return old;
   }
 
   private static SnapshotMeta meta(BackupManifest manifest, Plan plan) {

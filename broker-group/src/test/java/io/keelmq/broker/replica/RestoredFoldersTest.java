@@ -68,8 +68,8 @@ class RestoredFoldersTest {
         incarnations.add(replica.status().peerId());
       }
       assertEquals(3, incarnations.size());
-      // New messages continue at the next offset.
-      assertEquals(MESSAGES, nextOffset(restored));
+      // New messages continue after a gap.
+      assertTrue(nextOffset(restored) > MESSAGES);
     }
   }
 
