@@ -63,6 +63,10 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} cannot use the archive. Run keelmq doctor." }
+      - alert: KeelMQArchiveContested
+        expr: keelmq_archive_contested > 0 and keelmq_leader == 1
+        labels: { severity: warning }
+        annotations: { summary: "Another cluster has written to the archive of a group that {{ $labels.instance }} leads. Run keelmq doctor." }
       - alert: KeelMQArchiveLags
         expr: keelmq_archive_lag_seconds > 3600 and keelmq_leader == 1
         for: 10m

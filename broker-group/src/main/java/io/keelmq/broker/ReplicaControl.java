@@ -3,6 +3,12 @@ package io.keelmq.broker;
 import io.keelmq.broker.state.machine.Members.MemberRecord;
 import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.v1.ArchiveStatus;
+import io.keelmq.v1.ClaimArchiveRequest;
+import io.keelmq.v1.ClaimArchiveResponse;
+import io.keelmq.v1.GiveUpMessagesRequest;
+import io.keelmq.v1.GiveUpMessagesResponse;
+import io.keelmq.v1.ReadBodiesRequest;
+import io.keelmq.v1.ReadBodiesResponse;
 import io.keelmq.v1.ReplicaPlan;
 import io.keelmq.v1.VerifyArchiveRequest;
 import io.keelmq.v1.VerifyArchiveResponse;
@@ -202,6 +208,26 @@ public interface ReplicaControl {
    */
   default CompletableFuture<VerifyArchiveResponse> verifyArchive(VerifyArchiveRequest request) {
     return CompletableFuture.completedFuture(VerifyArchiveResponse.getDefaultInstance());
+  }
+
+  /** Fails with {@link Refused} unless this replica leads, and can write to the store. */
+  default CompletableFuture<ClaimArchiveResponse> claimArchive(ClaimArchiveRequest request) {
+    return noArchive();
+  }
+
+  /** Fails with {@link Refused} unless this replica leads, and all members confirm the loss. */
+  default CompletableFuture<GiveUpMessagesResponse> giveUpMessages(GiveUpMessagesRequest request) {
+    return noArchive();
+  }
+
+  /** Looks for bodies that another replica cannot read from the archive. */
+  default CompletableFuture<ReadBodiesResponse> readBodies(ReadBodiesRequest request) {
+    return noArchive();
+  }
+
+  private static <R> CompletableFuture<R> noArchive() {
+    return CompletableFuture.failedFuture(
+        new Refused(Refused.Reason.PRECONDITION, "this broker has no archive.url"));
   }
 
   RowEvidence rowEvidence();

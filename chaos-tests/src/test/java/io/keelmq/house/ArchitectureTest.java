@@ -271,7 +271,7 @@ class ArchitectureTest {
           io.grpc.               remoting.transport rocketmq server server.tls tls
           io.grpc.               broker.replica.jraft broker.serve.rates broker.serve.remoting.pop
           com.google.protobuf.   access broker.operate.console broker.operate.inspect
-          com.google.protobuf.   broker.operate.remoting broker.operate.rocketmq
+          com.google.protobuf.   broker.operate.remoting broker.operate.rocketmq broker.replica.archive
           com.google.protobuf.   broker.replica.datadir broker.replica.jraft broker.replica.snapshot
           com.google.protobuf.   broker.serve.access broker.serve.admin broker.serve.cluster
           com.google.protobuf.   broker.serve.publish broker.serve.read

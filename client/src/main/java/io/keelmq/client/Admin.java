@@ -17,9 +17,12 @@ import io.keelmq.v1.AddReplicaRequest;
 import io.keelmq.v1.AdminGrpc;
 import io.keelmq.v1.AlterConsumerGroupRequest;
 import io.keelmq.v1.AlterTopicRequest;
+import io.keelmq.v1.ArchiveGrpc;
 import io.keelmq.v1.Baseline;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.ChangeAccessRequest;
+import io.keelmq.v1.ClaimArchiveRequest;
+import io.keelmq.v1.ClaimArchiveResponse;
 import io.keelmq.v1.ConfirmTimeRequest;
 import io.keelmq.v1.ConsumerGroup;
 import io.keelmq.v1.ConsumerGroupDescription;
@@ -34,6 +37,8 @@ import io.keelmq.v1.DescribeServerRequest;
 import io.keelmq.v1.DrainBrokerGroupRequest;
 import io.keelmq.v1.FinishDeadLettersRequest;
 import io.keelmq.v1.FinishDeadLettersResponse;
+import io.keelmq.v1.GiveUpMessagesRequest;
+import io.keelmq.v1.GiveUpMessagesResponse;
 import io.keelmq.v1.GroupReplica;
 import io.keelmq.v1.ListAccessRequest;
 import io.keelmq.v1.ListBrokerGroupsRequest;
@@ -902,6 +907,30 @@ public final class Admin {
       String group, String clientAddress, VerifyArchiveRequest request) {
     return core.calls()
         .awaitAt(group, clientAddress, AdminGrpc.getVerifyArchiveMethod(), request, timeout);
+  }
+
+  /**
+   * Declares that a group's folder in the archive's store belongs to this cluster.
+   *
+   * @param group empty: the first one
+   * @param leaderAddress the client address of its leader
+   */
+  public ClaimArchiveResponse claimArchive(
+      String group, String leaderAddress, ClaimArchiveRequest request) {
+    return core.calls()
+        .awaitAt(group, leaderAddress, ArchiveGrpc.getClaimArchiveMethod(), request, timeout);
+  }
+
+  /**
+   * Deletes the messages of an archived object that {@link #verifyArchive} has reported as lost.
+   *
+   * @param group empty: the first one
+   * @param leaderAddress the client address of its leader
+   */
+  public GiveUpMessagesResponse giveUpMessages(
+      String group, String leaderAddress, GiveUpMessagesRequest request) {
+    return core.calls()
+        .awaitAt(group, leaderAddress, ArchiveGrpc.getGiveUpMessagesMethod(), request, timeout);
   }
 
   /** The clients that are connected to the broker or name server at this address. */

@@ -7,6 +7,7 @@ import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.Unreachable;
 import io.keelmq.broker.memory.MemoryBudget;
 import io.keelmq.broker.operate.inspect.Inspections;
+import io.keelmq.broker.operate.peers.ArchiveQuestions;
 import io.keelmq.broker.operate.peers.BlockingPoll;
 import io.keelmq.broker.operate.peers.DigestWatch;
 import io.keelmq.broker.operate.peers.DiskReports;
@@ -620,6 +621,10 @@ final class HostedReplica {
         new ReplicaVersion(process.version(), options.levels()),
         options.retention(),
         process.archive(),
+        new ArchiveQuestions(
+            name,
+            isFirst ? Optional.empty() : Optional.of(options.brokerGroup()),
+            () -> Optional.ofNullable(port).map(open -> open.servers().groups().peers())),
         process.certificates(),
         process.secret().get(),
         process.dialer(),

@@ -31,6 +31,12 @@ import io.keelmq.failpoint.Failpoint;
 import io.keelmq.server.Metrics;
 import io.keelmq.server.tls.TlsOptions;
 import io.keelmq.v1.ArchiveStatus;
+import io.keelmq.v1.ClaimArchiveRequest;
+import io.keelmq.v1.ClaimArchiveResponse;
+import io.keelmq.v1.GiveUpMessagesRequest;
+import io.keelmq.v1.GiveUpMessagesResponse;
+import io.keelmq.v1.ReadBodiesRequest;
+import io.keelmq.v1.ReadBodiesResponse;
 import io.keelmq.v1.VerifyArchiveRequest;
 import io.keelmq.v1.VerifyArchiveResponse;
 import java.io.IOException;
@@ -45,6 +51,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -438,8 +445,27 @@ public final class RaftReplica implements Replica, ReplicaControl {
 
   @Override
   public CompletableFuture<VerifyArchiveResponse> verifyArchive(VerifyArchiveRequest request) {
+    return atArchive(archive -> archive.verify(request));
+  }
+
+  @Override
+  public CompletableFuture<ClaimArchiveResponse> claimArchive(ClaimArchiveRequest request) {
+    return atArchive(archive -> archive.claim(request));
+  }
+
+  @Override
+  public CompletableFuture<GiveUpMessagesResponse> giveUpMessages(GiveUpMessagesRequest request) {
+    return atArchive(archive -> archive.giveUp(request));
+  }
+
+  @Override
+  public CompletableFuture<ReadBodiesResponse> readBodies(ReadBodiesRequest request) {
+    return atArchive(archive -> archive.readBodies(request));
+  }
+
+  private <R> CompletableFuture<R> atArchive(Function<ReplicaArchive, CompletableFuture<R>> call) {
     return running()
-        .map(now -> now.snapshots().archive.verify(request))
+        .map(now -> call.apply(now.snapshots().archive))
         .orElseGet(RaftReplica::notRunning);
   }
 

@@ -1,6 +1,7 @@
 package io.keelmq.broker.replica;
 
 import io.keelmq.access.ClusterSecret;
+import io.keelmq.broker.ArchivePeers;
 import io.keelmq.broker.PeerClocks;
 import io.keelmq.broker.ReplicaVersion;
 import io.keelmq.broker.memory.MemoryBudget;
@@ -46,6 +47,7 @@ import java.util.function.LongSupplier;
  * @param version the running software, and the feature levels that it supports
  * @param retention how disk space is freed
  * @param archive where old messages are kept
+ * @param archivePeers asks the other members about them
  * @param certificates for the connections to and from other members
  * @param secret what members prove to each other
  * @param dialer for the connections to other members
@@ -72,6 +74,7 @@ public record RaftReplicaOptions(
     ReplicaVersion version,
     RetentionPolicy retention,
     Optional<ArchiveAccess> archive,
+    ArchivePeers archivePeers,
     Certificates certificates,
     ClusterSecret secret,
     Dialer dialer,
@@ -114,6 +117,7 @@ public record RaftReplicaOptions(
         new ReplicaVersion("unknown", LevelRange.OF_THIS_VERSION),
         RetentionPolicy.DEFAULT,
         Optional.empty(),
+        ArchivePeers.NONE,
         Certificates.NONE,
         ClusterSecret.NONE,
         Dialer.DIRECT,
@@ -196,6 +200,10 @@ public record RaftReplicaOptions(
     return changed(draft -> draft.archive = Optional.of(access));
   }
 
+  public RaftReplicaOptions withArchivePeers(ArchivePeers peers) {
+    return changed(draft -> draft.archivePeers = peers);
+  }
+
   public RaftReplicaOptions withSecret(ClusterSecret newSecret) {
     return changed(draft -> draft.secret = newSecret);
   }
@@ -220,6 +228,7 @@ public record RaftReplicaOptions(
         draft.version,
         draft.retention,
         draft.archive,
+        draft.archivePeers,
         certificates,
         draft.secret,
         dialer,
@@ -245,6 +254,7 @@ public record RaftReplicaOptions(
     private ReplicaVersion version;
     private RetentionPolicy retention;
     private Optional<ArchiveAccess> archive;
+    private ArchivePeers archivePeers;
     private ClusterSecret secret;
 
     Draft(RaftReplicaOptions options) {
@@ -261,6 +271,7 @@ public record RaftReplicaOptions(
       this.version = options.version();
       this.retention = options.retention();
       this.archive = options.archive();
+      this.archivePeers = options.archivePeers();
       this.secret = options.secret();
     }
   }

@@ -4,15 +4,25 @@ import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaControl.Refused;
+import io.keelmq.broker.replica.archive.ArchiveCalls;
 import io.keelmq.broker.replica.archive.Archiver;
 import io.keelmq.broker.replica.archive.ObjectFolder;
+import io.keelmq.broker.replica.archive.OtherReplicas;
 import io.keelmq.broker.replica.membership.LeadershipView;
 import io.keelmq.broker.replica.retention.LiveBodies;
 import io.keelmq.v1.ArchiveStatus;
+import io.keelmq.v1.ClaimArchiveRequest;
+import io.keelmq.v1.ClaimArchiveResponse;
+import io.keelmq.v1.GiveUpMessagesRequest;
+import io.keelmq.v1.GiveUpMessagesResponse;
+import io.keelmq.v1.ReadBodiesRequest;
+import io.keelmq.v1.ReadBodiesResponse;
 import io.keelmq.v1.VerifyArchiveRequest;
 import io.keelmq.v1.VerifyArchiveResponse;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +36,7 @@ import org.slf4j.event.Level;
 final class ReplicaArchive implements Archiver.Host {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaArchive.class);
 
-  private static final int MAX_WAITING_VERIFICATIONS = 4;
+  private static final int MAX_WAITING_CALLS = 4;
 
   /** A call to the store may take longer. Its thread then changes nothing more. */
   private static final long STOP_MILLIS = 500;
@@ -40,7 +50,11 @@ final class ReplicaArchive implements Archiver.Host {
   private final Optional<Archiver> archiver;
 
   private final ExecutorService thread;
-  private final ExecutorService verifications;
+  private final ExecutorService operators;
+
+  /** An operator's call may wait for another replica, so that one's calls have their own thread. */
+  private final ExecutorService replicas;
+
   private final AtomicBoolean busy = new AtomicBoolean();
 
   private volatile boolean stopped;
@@ -65,13 +79,16 @@ final class ReplicaArchive implements Archiver.Host {
                 new Archiver(
                     this,
                     new ObjectFolder(plan.clusterId(), plan.brokerGroup()),
+                    new OtherReplicas(options.node(), plan, parts.view(), options.archivePeers()),
                     parts.archived(),
                     folder.log(),
                     parts.view(),
                     bodies));
     this.thread = options.scheduler().pool("archive-" + options.name(), 1, 1);
-    this.verifications =
-        options.scheduler().pool("archive-verify-" + options.name(), 1, MAX_WAITING_VERIFICATIONS);
+    this.operators =
+        options.scheduler().pool("archive-calls-" + options.name(), 1, MAX_WAITING_CALLS);
+    this.replicas =
+        options.scheduler().pool("archive-bodies-" + options.name(), 1, MAX_WAITING_CALLS);
   }
 
   @Override
@@ -97,14 +114,18 @@ final class ReplicaArchive implements Archiver.Host {
     return outcome.join();
   }
 
-  /** See {@link Archiver#checkedIndex}. A replica that cannot read the archive keeps its log. */
-  long checkedIndex() {
-    return archiver.map(Archiver::checkedIndex).orElse(0L);
+  /** See {@link Archiver#droppableIndex}. A replica that cannot read the archive keeps its log. */
+  long droppableIndex() {
+    return archiver.map(Archiver::droppableIndex).orElse(0L);
   }
 
   /** Called once a round by the timer. */
   void check() {
-    if (archiver.isEmpty() || !busy.compareAndSet(false, true)) {
+    if (archiver.isEmpty()) {
+      return;
+    }
+    if (!busy.compareAndSet(false, true)) {
+      archiver.get().measureLag();
       return;
     }
     try {
@@ -119,28 +140,26 @@ final class ReplicaArchive implements Archiver.Host {
   }
 
   CompletableFuture<VerifyArchiveResponse> verify(VerifyArchiveRequest request) {
-    var result = new CompletableFuture<VerifyArchiveResponse>();
-    try {
-      verifications.execute(() -> {
-        try {
-          result.complete(
-              archiver
-                  .orElseThrow(() -> refused("this broker has no archive.url"))
-                  .verify(request));
-        } catch (Refused | RuntimeException e) {
-          result.completeExceptionally(e);
-        }
-      });
-    } catch (RejectedExecutionException e) {
-      result.completeExceptionally(refused("too many verifications wait: try again later"));
-    }
-    return result;
+    return on(operators, () -> calls().verify(request));
+  }
+
+  CompletableFuture<ClaimArchiveResponse> claim(ClaimArchiveRequest request) {
+    return on(operators, () -> calls().claim(request));
+  }
+
+  CompletableFuture<GiveUpMessagesResponse> giveUp(GiveUpMessagesRequest request) {
+    return on(operators, () -> calls().giveUp(request));
+  }
+
+  CompletableFuture<ReadBodiesResponse> readBodies(ReadBodiesRequest request) {
+    return on(replicas, () -> Archiver.readBodies(parts.archived(), request));
   }
 
   /** Interrupts no thread, because that would close the file of the log that it reads. */
   void stop() throws InterruptedException {
     stopped = true;
-    verifications.shutdown();
+    operators.shutdown();
+    replicas.shutdown();
     thread.shutdown();
     if (!thread.awaitTermination(STOP_MILLIS, TimeUnit.MILLISECONDS)) {
       LOG.debug("the replica closes during a call to the archive");
@@ -156,6 +175,26 @@ final class ReplicaArchive implements Archiver.Host {
     } finally {
       busy.set(false);
     }
+  }
+
+  private ArchiveCalls calls() throws Refused {
+    return archiver.orElseThrow(() -> refused("this broker has no archive.url")).calls();
+  }
+
+  private static <R> CompletableFuture<R> on(Executor thread, Callable<R> call) {
+    var result = new CompletableFuture<R>();
+    try {
+      thread.execute(() -> {
+        try {
+          result.complete(call.call());
+        } catch (Exception e) {
+          result.completeExceptionally(e);
+        }
+      });
+    } catch (RejectedExecutionException e) {
+      result.completeExceptionally(refused("too many calls wait for the archive: try again later"));
+    }
+    return result;
   }
 
   private static Refused refused(String why) {

@@ -330,6 +330,10 @@ record ReplicaMetrics(
         "keelmq_archive_damaged_objects",
         "archived objects that this replica has found damaged or missing",
         ArchiveStatus::getDamagedCount);
+    archiveGauge(
+        "keelmq_archive_contested",
+        "1 while nothing is deleted in the archive, because another cluster has written to its folder",
+        archive -> archive.getContested() ? 1 : 0);
   }
 
   private void archiveGauge(String name, String help, ToDoubleFunction<ArchiveStatus> value) {

@@ -97,7 +97,7 @@ final class ReplicaSnapshots {
             folder.log(),
             folder.store(),
             ledger,
-            archive::checkedIndex,
+            archive::droppableIndex,
             applyLoop::flush,
             parts.view(),
             group,

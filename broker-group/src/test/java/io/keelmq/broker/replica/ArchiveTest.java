@@ -43,6 +43,8 @@ class ArchiveTest {
   @Test
   void everyReplicaReadsThemAlsoAfterARestartOrARebuild() throws Exception {
     List<String> followers = cluster.followers();
+    // The last snapshot may have links to the segments that the leader has deleted since.
+    cluster.snapshotTwice(cluster.group.leader());
     cluster.group.close(followers.get(0));
     cluster.group.open(followers.get(0));
     RaftReplica rebuilt = cluster.group.wipe(followers.get(1));
@@ -54,8 +56,9 @@ class ArchiveTest {
     cluster.group.apply(TestCommands.deleteTopic(ReplicaCluster.TOPIC));
     var store = new FileStore(bucket);
     var plan = cluster.group.plan();
-    cluster.group.until(
-        () -> store.list(plan.clusterId() + "/" + plan.brokerGroup(), "").isEmpty());
+    cluster.group.until(() ->
+        store.list(plan.clusterId() + "/" + plan.brokerGroup(), "").stream()
+            .noneMatch(name -> name.contains(".keel")));
   }
 
   @Test

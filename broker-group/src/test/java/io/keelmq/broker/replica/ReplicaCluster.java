@@ -12,6 +12,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.ReplicatorOptions;
 import com.alipay.sofa.jraft.util.ThreadId;
 import com.alipay.sofa.jraft.util.Utils;
+import io.keelmq.broker.ArchivePeers;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReadPoint;
@@ -34,9 +35,12 @@ import io.keelmq.server.Scheduler;
 import io.keelmq.server.Timing;
 import io.keelmq.testing.FreePorts;
 import io.keelmq.testing.Progress;
+import io.keelmq.v1.ArchiveStatus;
 import io.keelmq.v1.GroupReplica;
 import io.keelmq.v1.JoinReplicaRequest;
 import io.keelmq.v1.MemberStage;
+import io.keelmq.v1.ReadBodiesRequest;
+import io.keelmq.v1.ReadBodiesResponse;
 import io.keelmq.v1.log.LogCommand;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -80,6 +84,10 @@ public final class ReplicaCluster implements AutoCloseable {
   private final Timing timing;
   private final List<Member> added = new ArrayList<>();
   private final Map<String, RaftReplica> running = new LinkedHashMap<>();
+
+  /** The replica that each node has opened last, for the threads of the others. */
+  private final Map<String, RaftReplica> opened = new ConcurrentHashMap<>();
+
   private final Map<String, UnaryOperator<RaftReplicaOptions>> settings = new LinkedHashMap<>();
   public final Map<String, Throwable> fatal = new ConcurrentHashMap<>();
   private long sequence;
@@ -312,7 +320,8 @@ public final class ReplicaCluster implements AutoCloseable {
                 HostPort.parse(member.raftAddress()),
                 Scheduler.SYSTEM,
                 cause -> fatal.putIfAbsent(node, cause))
-            .withTiming(timing);
+            .withTiming(timing)
+            .withArchivePeers(new Peers());
     return settings.getOrDefault(node, UnaryOperator.identity()).apply(options);
   }
 
@@ -333,6 +342,7 @@ public final class ReplicaCluster implements AutoCloseable {
       replica = RaftReplica.open(options(node), restorer);
     }
     running.put(node, replica);
+    opened.put(node, replica);
     return replica;
   }
 
@@ -529,5 +539,25 @@ public final class ReplicaCluster implements AutoCloseable {
   @Override
   public void close() {
     List.copyOf(running.keySet()).forEach(this::close);
+  }
+
+  /**
+   * Asks the other replicas about the archive, without the network. A closed one fails the call.
+   */
+  private final class Peers implements ArchivePeers {
+    @Override
+    public CompletableFuture<ArchiveStatus> status(ReplicaControl.Member member) {
+      return at(member).thenApply(replica -> replica.archiveStatus().orElseThrow());
+    }
+
+    @Override
+    public CompletableFuture<ReadBodiesResponse> bodies(
+        ReplicaControl.Member member, ReadBodiesRequest request) {
+      return at(member).thenCompose(replica -> replica.readBodies(request));
+    }
+
+    private CompletableFuture<RaftReplica> at(ReplicaControl.Member member) {
+      return CompletableFuture.completedFuture(member.node()).thenApply(opened::get);
+    }
   }
 }

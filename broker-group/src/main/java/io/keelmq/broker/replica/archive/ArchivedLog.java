@@ -114,9 +114,20 @@ public final class ArchivedLog implements MessageLog {
     return now;
   }
 
+  /** The run in this replica's log, even if the archive has it too. */
+  Optional<ByteBuffer> local(StoredRun run) {
+    return local.stored(run);
+  }
+
+  /** Whether bytes from another place than this replica's log are those that the row describes. */
+  static boolean matches(StoredRun run, ByteBuffer body) {
+    return body.remaining() == run.storedBytes()
+        && (run.checksum().isEmpty() || run.checksum().getAsInt() == RunChecksum.of(body));
+  }
+
   /** Like {@link #stored} for the run of a row, but it waits for the archive. */
   ByteBuffer await(StoredRun run) throws IOException {
-    Optional<ByteBuffer> here = local.stored(run);
+    Optional<ByteBuffer> here = local(run);
     if (here.isPresent()) {
       return here.get();
     }
@@ -170,7 +181,7 @@ public final class ArchivedLog implements MessageLog {
   }
 
   private static ByteBuffer checked(ArchivedObject object, StoredRun run, ByteBuffer body) {
-    if (run.checksum().isPresent() && run.checksum().getAsInt() != RunChecksum.of(body)) {
+    if (!matches(run, body)) {
       throw new CompletionException(
           ArchiveException.damaged(
               object.getName(), "the body at " + run.address() + " lacks the checksum of its row"));

@@ -1,5 +1,6 @@
 package io.keelmq.broker.replica.archive;
 
+import com.google.common.base.Suppliers;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
 import io.keelmq.broker.ReplicaControl.Refused;
@@ -11,20 +12,21 @@ import io.keelmq.broker.state.model.Feature;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.server.Scheduler;
 import io.keelmq.v1.ArchiveStatus;
-import io.keelmq.v1.VerifyArchiveRequest;
-import io.keelmq.v1.VerifyArchiveResponse;
-import io.keelmq.v1.log.ArchivedObject;
+import io.keelmq.v1.ReadBodiesRequest;
+import io.keelmq.v1.ReadBodiesResponse;
+import io.keelmq.v1.log.StoreRecord;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The work of one replica on the archive. Each replica checks the objects that replace its
- * segments. The leader also uploads and deletes objects. A step blocks on the store and on
+ * segments. The leader also uploads, repairs and deletes objects. A step blocks on the store and on
  * proposals, so it has a thread of its own, and nothing else waits for it.
  *
  * <p>Thread-safe. The fields that are neither final nor volatile are owned by the step.
@@ -35,7 +37,8 @@ public final class Archiver {
   /** The pause after a failure doubles from one step to this many. */
   private static final int MAX_PAUSE_STEPS = 16;
 
-  private static final int MAX_LISTED = 1_000;
+  /** An idle replica looks for the marker this often, so that it reports a lost mount. */
+  private static final int MARKER_STEPS = 10;
 
   /** The replica. */
   public interface Host {
@@ -57,16 +60,19 @@ public final class Archiver {
 
   private final Group group;
   private final Pace pace;
+  private final StoreMarker marker;
+  private final Ownership ownership;
   private final ArchiveChecks checks;
   private final DueSegments segments;
   private final Uploads uploads;
+  private final Repairs repairs;
   private final Sweep sweep;
   private final Cleanup cleanup;
+  private final ArchiveCalls calls;
+  private final LongSupplier inheritedUntilMillis;
+
   private final Map<Work, Integer> failures = new EnumMap<>(Work.class);
   private final Map<Work, Long> pausedUntil = new EnumMap<>(Work.class);
-
-  private volatile DueSegments.Due due = DueSegments.Due.NOTHING;
-
   private long steps;
   private boolean hasMore;
 
@@ -76,12 +82,14 @@ public final class Archiver {
   public Archiver(
       Host host,
       ObjectFolder folder,
+      OtherReplicas others,
       ArchivedLog messages,
       SegmentedLog log,
       StateView state,
       LiveBodies bodies) {
     this.group =
-        new Group(host, folder, messages.access.orElseThrow(), messages, log, state, bodies);
+        new Group(
+            host, folder, others, messages.access.orElseThrow(), messages, log, state, bodies);
     Scheduler scheduler = group.access().scheduler;
     this.pace =
         new Pace(
@@ -89,16 +97,28 @@ public final class Archiver {
             scheduler::sleep,
             () -> log.stats().appendedBytes(),
             host::isUrgent);
-    this.checks = new ArchiveChecks(group, pace);
+    this.marker = new StoreMarker(group);
+    this.ownership = new Ownership(group, marker);
+    this.checks = new ArchiveChecks(group, marker, pace);
     this.segments = new DueSegments(group);
-    this.uploads = new Uploads(group, checks, pace);
-    this.sweep = new Sweep(group);
-    this.cleanup = new Cleanup(group, uploads, sweep);
+    this.uploads = new Uploads(group, marker, checks, pace);
+    this.sweep = new Sweep(group, marker, ownership);
+    this.repairs = new Repairs(group, uploads, sweep);
+    this.cleanup =
+        new Cleanup(group, uploads, sweep, ownership, new RemovedGroups(group, marker, ownership));
+    this.calls = new ArchiveCalls(group, marker, ownership, checks);
+    this.inheritedUntilMillis = Suppliers.memoize(new Holds(group)::inheritedUntilMillis)::get;
   }
 
-  /** No body in an earlier entry needs this replica's log. */
-  public long checkedIndex() {
-    return checks.checkedIndex();
+  /**
+   * No body in an earlier entry needs this replica's log: both this replica and a majority have
+   * found it in the store.
+   */
+  public long droppableIndex() {
+    long checked = checks.checkedIndex();
+    return group.provesStore()
+        ? Math.min(checked, group.storeRecord().getConfirmedIndex())
+        : checked;
   }
 
   /** Does the work that is due. Called about once a round, by one thread at a time. */
@@ -110,6 +130,21 @@ public final class Archiver {
       pace.beginStep();
       step();
     } while (hasMore && group.host().leads());
+  }
+
+  /** Finds out what is due. It never waits for the store, so call it while {@link #run} does. */
+  public void measureLag() {
+    try {
+      if (group.state().allows(Feature.ARCHIVE)) {
+        group.access().options.after().ifPresent(after -> segments.refresh(group.list(), after));
+      }
+    } catch (LiveBodies.NotCounted e) {
+      LOG.debug("the lag of the archive grows with the clock: {}", e.getMessage());
+    }
+  }
+
+  public ArchiveCalls calls() {
+    return calls;
   }
 
   /** Empty if the broker has no archive and the group has no objects. */
@@ -124,66 +159,66 @@ public final class Archiver {
     return Optional.of(status.build());
   }
 
-  /** Blocks on the store. Any thread may call it. */
-  public VerifyArchiveResponse verify(VerifyArchiveRequest request) throws Refused {
-    ObjectList list = group.list();
-    var response = VerifyArchiveResponse.newBuilder();
-    for (ArchivedObject object : list.from(request.getFromIndex())) {
-      if (response.getObjectsCount() == (request.getListOnly() ? MAX_LISTED : 1)) {
-        return response.setNextIndex(object.getFromIndex()).build();
-      }
-      response
-          .addObjectsBuilder()
-          .setName(object.getName())
-          .setFromIndex(object.getFromIndex())
-          .setToIndex(object.getToIndex())
-          .setStoredBytes(object.getStoredBytes())
-          .setBodyBytes(object.getBodyBytes())
-          .setInherited(!group.folder().owns(object))
-          .setProblem(request.getListOnly() ? "" : verify(object).orElse(""));
-    }
-    return response.build();
-  }
-
-  private Optional<String> verify(ArchivedObject object) throws Refused {
-    try {
-      Optional<String> problem =
-          checks.problemOf(object, bytes -> {}).filter(any -> group.list().has(object));
-      group.troubles().checked(object, problem);
-      return problem;
-    } catch (IOException | LiveBodies.NotCounted e) {
-      throw new Refused(Refused.Reason.PRECONDITION, e.getMessage() + ": try again later");
-    }
+  /** Serves the repair of another replica, also without an archive. Blocks on the store. */
+  public static ReadBodiesResponse readBodies(ArchivedLog messages, ReadBodiesRequest request)
+      throws Refused {
+    return Salvage.answer(messages, request);
   }
 
   private void report(ObjectList list, ArchiveStatus.Builder status) {
-    DueSegments.Due now = due;
+    DueSegments.Due due = segments.latest();
+    long inherited = list.objectsOutside(group.folder());
     status
         .setUrl(group.access().options.url())
-        .setInheritedObjects(list.objectsOutside(group.folder()))
-        .setLagBytes(now.bytes())
-        .setLagMillis(now.lagMillis());
+        .putAllLocation(group.access().options.location())
+        .setInheritedObjects(inherited)
+        .setInheritedUntilMillis(inherited == 0 ? 0 : inheritedUntilMillis.getAsLong())
+        .setLagBytes(due.bytes())
+        .setLagMillis(due.lagMillis(group.host().logTimeMillis()))
+        .setCheckedIndex(checks.checkedIndex())
+        .setCheckedVersion(checks.checkedVersion())
+        .addAllMarkers(marker.found())
+        .setContested(group.storeRecord().getContested());
     group.troubles().report(status);
   }
 
   private void step() {
+    measureLag();
+    Troubles troubles = group.troubles();
+    if (steps % MARKER_STEPS == 0
+        || marker.found().isEmpty()
+        || !marker.isSettled()
+        || troubles.hasFailures()) {
+      attempt(Work.MARKER, marker::require);
+    }
     attempt(Work.CHECK, checks::run);
-    if (group.troubles().hasFailed(Work.READ)) {
+    if (troubles.hasFailed(Work.READ)) {
       // The reader that failed may be gone, and the report must end with the outage.
       attempt(Work.READ, () -> group.store().list(group.folder().path(), "z"));
     }
-    if (!group.state().allows(Feature.ARCHIVE)) {
-      return;
-    }
-    Optional<Duration> after = group.access().options.after();
-    after.ifPresent(this::findDue);
-    if (!group.host().leads()) {
+    if (group.host().leads() && group.state().allows(Feature.ARCHIVE)) {
+      lead();
+    } else {
       cleanup.forget();
-      group.troubles().succeeded(Work.UPLOAD);
-      group.troubles().succeeded(Work.CLEANUP);
+      group.others().forget();
+      troubles.endLeadership();
+    }
+  }
+
+  private void lead() {
+    group.others().ask();
+    attempt(Work.CONFIRMATION, this::confirm);
+    attempt(
+        Work.TOKEN,
+        () -> {
+          marker.settle();
+          ownership.step();
+        });
+    if (!marker.isSettled()) {
       return;
     }
-    after.ifPresent(age -> attempt(Work.UPLOAD, () -> upload(age)));
+    attempt(Work.REPAIR, () -> hasMore |= repairs.step());
+    group.access().options.after().ifPresent(after -> attempt(Work.UPLOAD, () -> upload(after)));
     attempt(
         Work.CLEANUP,
         () -> {
@@ -192,18 +227,29 @@ public final class Archiver {
         });
   }
 
-  private void findDue(Duration after) {
-    try {
-      due = segments.find(group.list(), after);
-    } catch (LiveBodies.NotCounted e) {
-      due = DueSegments.Due.NOTHING;
+  /** Records how far a majority has read the objects. */
+  private void confirm() {
+    StoreRecord known = group.storeRecord();
+    if (known.getMarker() == 0) {
+      return;
+    }
+    OtherReplicas others = group.others();
+    long index = others.reachedByMajority(checks.checkedIndex(), ArchiveStatus::getCheckedIndex);
+    long version =
+        others.reachedByMajority(checks.checkedVersion(), ArchiveStatus::getCheckedVersion);
+    if (index > known.getConfirmedIndex() || version > known.getConfirmedVersion()) {
+      group.changeStore(store ->
+          store
+              .setConfirmedIndex(Math.max(index, store.getConfirmedIndex()))
+              .setConfirmedVersion(Math.max(version, store.getConfirmedVersion())));
     }
   }
 
   private void upload(Duration after) throws IOException {
     // After a failure, a store that is still down costs one request, not a written object.
     sweep.runIfRequested();
-    hasMore |= uploads.next(group.list(), due, after);
+    ObjectList list = group.list();
+    hasMore |= uploads.next(list, segments.refresh(list, after), after);
   }
 
   private void attempt(Work work, Task task) {

@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Frees space in the store, in cycles. A cycle retires the objects that no row needs, rewrites
- * those that are half dead or inherited, and forgets those whose grace time is over. It keeps no
- * durable state: the next leader begins a cycle of its own. Owned by the archiver's thread.
+ * those that are half dead or inherited, and forgets those whose grace time is over, unless a
+ * backup needs them. It keeps no durable state: the next leader begins a cycle of its own. Owned by
+ * the archiver's thread.
  */
 final class Cleanup {
   private static final Logger LOG = LoggerFactory.getLogger(Cleanup.class);
@@ -49,6 +50,8 @@ final class Cleanup {
   private final Group group;
   private final Uploads uploads;
   private final Sweep sweep;
+  private final Ownership ownership;
+  private final RemovedGroups removedGroups;
 
   /** By first index. Empty between cycles. */
   private final NavigableMap<Long, Candidate> candidates = new TreeMap<>();
@@ -58,10 +61,16 @@ final class Cleanup {
 
   private OptionalLong beganMillis = OptionalLong.empty();
 
-  Cleanup(Group group, Uploads uploads, Sweep sweep) {
+  /** Whether this cluster was the only owner of its folder when the last cycle began. */
+  private boolean couldDelete;
+
+  Cleanup(
+      Group group, Uploads uploads, Sweep sweep, Ownership ownership, RemovedGroups removedGroups) {
     this.group = group;
     this.uploads = uploads;
     this.sweep = sweep;
+    this.ownership = ownership;
+    this.removedGroups = removedGroups;
   }
 
   /** Gives up the cycle. The next step begins one. */
@@ -100,16 +109,13 @@ final class Cleanup {
 
   private boolean isDue() {
     Duration rest = Collections.min(List.of(grace(), LONGEST_REST));
-    return beganMillis.isEmpty() || group.isOlder(beganMillis.getAsLong(), rest);
+    return beganMillis.isEmpty()
+        || (!couldDelete && ownership.seemsSole())
+        || group.isOlder(beganMillis.getAsLong(), rest);
   }
 
   private boolean begin(ObjectList list) throws IOException {
-    List<String> expired =
-        list.retired().stream()
-            .filter(retired -> group.isOlder(retired.sinceMillis(), grace()))
-            .map(Retired::name)
-            .limit(Limits.MAX_CHANGED_OBJECTS)
-            .toList();
+    List<String> expired = expired(list);
     if (!expired.isEmpty()) {
       group.change(list, ChangeArchive.newBuilder().addAllForget(expired));
       Failpoint.ARCHIVE_FORGOTTEN.hit();
@@ -124,19 +130,40 @@ final class Cleanup {
       }
     }
     audit = group.bodies().audit();
+    couldDelete = ownership.seemsSole();
     beganMillis = OptionalLong.of(group.host().logTimeMillis());
     sweep.request();
     // Last, so that a failure does not hold up this group's own cycle.
-    new RemovedGroups(group).sweep();
+    removedGroups.sweep();
     return true;
   }
 
+  private List<String> expired(ObjectList list) {
+    var holds = new Holds(group);
+    holds.removeEnded();
+    if (!ownership.seemsSole()) {
+      return List.of();
+    }
+    // A replaced object is the last copy until a majority has read the new one.
+    long confirmedVersion =
+        group.provesStore() ? group.storeRecord().getConfirmedVersion() : Long.MAX_VALUE;
+    List<ArchivedObject> damaged = group.troubles().damaged();
+    return list.retired().stream()
+        .filter(retired -> group.isOlder(retired.sinceMillis(), grace()))
+        .filter(retired -> retired.lastVersion() < confirmedVersion)
+        .filter(retired -> list.forSameEntries(retired.name()).filter(damaged::contains).isEmpty())
+        .filter(holds.needed().negate())
+        .map(Retired::name)
+        .limit(Limits.MAX_CHANGED_OBJECTS)
+        .toList();
+  }
+
+  /** {@link Repairs} looks after a damaged one. */
   private boolean needsRewrite(ArchivedObject object, long liveBytes) {
-    boolean isLocal = object.getToIndex() > group.log().physicalFirst();
-    return group.access().options.after().isPresent()
-        && (group.troubles().damaged().contains(object)
-            ? isLocal || liveBytes < object.getBodyBytes()
-            : liveBytes <= object.getBodyBytes() / 2 || !group.folder().owns(object));
+    boolean isHalfDead = liveBytes <= object.getBodyBytes() / 2;
+    return !group.troubles().damaged().contains(object)
+        && (!group.folder().owns(object)
+            || (isHalfDead && group.access().options.after().isPresent()));
   }
 
   /** By first index. A stretch counts for each object that it touches. */

@@ -10,16 +10,21 @@ import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 
-/** Finds the segments whose messages are old enough. Owned by the archiver's thread. */
+/** Finds the segments whose messages are old enough. Thread-safe: the lock guards the times. */
 final class DueSegments {
   /**
    * @param toIndex the first entry after the oldest of them; 0 if there is none
    * @param bytes their live bodies
-   * @param lagMillis how long the oldest has been due
+   * @param sinceMillis the log time from which the oldest has been due
    * @param isActiveDue whether the active segment has such a message
    */
-  record Due(long toIndex, long bytes, long lagMillis, boolean isActiveDue) {
+  record Due(long toIndex, long bytes, long sinceMillis, boolean isActiveDue) {
     static final Due NOTHING = new Due(0, 0, 0, false);
+
+    /** It grows with the clock, also while nothing can find out more. */
+    long lagMillis(long nowMillis) {
+      return toIndex == 0 ? 0 : Math.max(0, nowMillis - sinceMillis);
+    }
   }
 
   private final Group group;
@@ -27,18 +32,35 @@ final class DueSegments {
   /** The log times of entries, at most one for each local segment. */
   private Map<Long, Long> times = Map.of();
 
+  private volatile Due latest = Due.NOTHING;
+
   DueSegments(Group group) {
     this.group = group;
   }
 
-  Due find(ObjectList list, Duration after) {
+  /** What the last {@link #refresh} has found. */
+  Due latest() {
+    return latest;
+  }
+
+  /**
+   * Uses the disk, but never the store.
+   *
+   * @throws LiveBodies.NotCounted while the rows are counted
+   */
+  synchronized Due refresh(ObjectList list, Duration after) {
+    latest = find(list, after);
+    return latest;
+  }
+
+  private Due find(ObjectList list, Duration after) {
     long applied = group.state().applied().index();
     var lastIndexes = new TreeSet<Long>();
     group.log().sealedSegments().forEach(segment -> lastIndexes.add(segment.lastIndex()));
     var read = new HashMap<Long, Long>();
     long toIndex = 0;
     long bytes = 0;
-    long lagMillis = 0;
+    long sinceMillis = 0;
     boolean isActiveDue = false;
     for (Stretch stretch : group.bodies().stretches()) {
       if (stretch.highIndex() < list.endIndex()) {
@@ -56,7 +78,7 @@ final class DueSegments {
       bytes += stretch.bytes();
       if (toIndex == 0) {
         toIndex = last + 1;
-        lagMillis = group.host().logTimeMillis() - millis.getAsLong() - after.toMillis();
+        sinceMillis = millis.getAsLong() + after.toMillis();
       }
     }
     times = read;
@@ -65,7 +87,9 @@ final class DueSegments {
         toIndex > 0
             && bytes < 2 * group.bodies().pendingBytes()
             && group.bodies().haveTimers(list.endIndex(), toIndex);
-    return waits ? new Due(0, 0, 0, isActiveDue) : new Due(toIndex, bytes, lagMillis, isActiveDue);
+    return waits
+        ? new Due(0, 0, 0, isActiveDue)
+        : new Due(toIndex, bytes, sinceMillis, isActiveDue);
   }
 
   /** Raft's own entries have no time, so the next applied entry answers for them. */

@@ -7,22 +7,26 @@ import io.keelmq.broker.archive.ObjectStore;
 import io.keelmq.broker.replica.retention.LiveBodies;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Commands;
+import io.keelmq.broker.state.model.Feature;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.failpoint.Failpoint;
 import io.keelmq.raftlog.SegmentedLog;
 import io.keelmq.v1.log.ChangeArchive;
 import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.RecordStore;
+import io.keelmq.v1.log.StoreRecord;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the parts of an {@link Archiver} share. Owned by its thread. */
+/** What the parts of an {@link Archiver} share. Thread-safe. */
 record Group(
     Archiver.Host host,
     ObjectFolder folder,
+    OtherReplicas others,
     ArchiveAccess access,
     ArchivedLog messages,
     SegmentedLog log,
@@ -51,15 +55,28 @@ record Group(
     return messages.troubles;
   }
 
-  /** All names in a folder of the store. */
-  List<String> namesIn(ObjectFolder of) throws ArchiveException {
-    var names = new ArrayList<String>();
-    for (List<String> page = store().list(of.path(), "");
-        !page.isEmpty();
-        page = store().list(of.path(), page.getLast())) {
-      names.addAll(page);
-    }
-    return names;
+  /** Whether the group's feature level has the marker, the tokens and the majority's checks. */
+  boolean provesStore() {
+    return state.allows(Feature.PROVED_STORE);
+  }
+
+  /** What this cluster has recorded. The record of a restored cluster's source does not count. */
+  StoreRecord storeRecord() {
+    StoreRecord stored = state.archive().store();
+    return stored.getFolder().equals(folder.path())
+        ? stored
+        : StoreRecord.newBuilder()
+            .setRevision(stored.getRevision())
+            .setFolder(folder.path())
+            .build();
+  }
+
+  /** Returns the record when it is applied here. The lock keeps this replica's changes apart. */
+  synchronized StoreRecord changeStore(UnaryOperator<StoreRecord.Builder> change) {
+    StoreRecord old = storeRecord();
+    StoreRecord next = change.apply(old.toBuilder()).setRevision(old.getRevision() + 1).build();
+    apply(Commands.of(RecordStore.newBuilder().setRecord(next)));
+    return next;
   }
 
   void delete(List<String> names) throws ArchiveException {

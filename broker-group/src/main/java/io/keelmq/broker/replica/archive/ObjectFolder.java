@@ -1,6 +1,11 @@
 package io.keelmq.broker.replica.archive;
 
+import io.keelmq.broker.archive.ArchiveException;
+import io.keelmq.broker.archive.ObjectStore;
 import io.keelmq.v1.log.ArchivedObject;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
@@ -13,9 +18,12 @@ import java.util.regex.Pattern;
 public record ObjectFolder(String clusterId, String brokerGroup) {
   private static final Pattern NAME =
       Pattern.compile("/(\\d{12})-(\\d{1,18})-\\p{XDigit}{16}\\.keel[^/]*$");
-  private static final Pattern MARKER = Pattern.compile("/removed-(\\d{1,18})[^/]*$");
+  private static final Pattern REMOVAL = Pattern.compile("/removed-(\\d{1,18})[^/]*$");
+  private static final Pattern MARKER = Pattern.compile("/marker-([0-7]\\p{XDigit}{15})$");
+  private static final Pattern PROOF =
+      Pattern.compile("/(marker-\\p{XDigit}{16}|owner)(\\.[^/]*)?$");
 
-  String path() {
+  public String path() {
     return clusterId + "/" + brokerGroup;
   }
 
@@ -33,15 +41,30 @@ public record ObjectFolder(String clusterId, String brokerGroup) {
   /**
    * The name that says that this folder's group was removed by this log time of the first group.
    */
-  String markerName(long logMillis) {
+  String removalName(long logMillis) {
     return path() + "/removed-" + logMillis;
   }
 
-  boolean owns(ArchivedObject object) {
+  /** The name of a {@link StoreMarker}. */
+  String markerName(long marker) {
+    return "%s/marker-%016x".formatted(path(), marker);
+  }
+
+  /** The name of the token of {@link Ownership}. */
+  String tokenName() {
+    return path() + "/owner";
+  }
+
+  /** A name after those of all objects with messages, and before all others. */
+  String beforeNotes() {
+    return path() + "/a";
+  }
+
+  public boolean owns(ArchivedObject object) {
     return pathOf(object).equals(path());
   }
 
-  static String pathOf(ArchivedObject object) {
+  public static String pathOf(ArchivedObject object) {
     return object.getName().substring(0, Math.max(0, object.getName().lastIndexOf('/')));
   }
 
@@ -54,9 +77,34 @@ public record ObjectFolder(String clusterId, String brokerGroup) {
     return number(NAME, name, 2);
   }
 
+  /** Empty unless it is a {@link #removalName}. */
+  static Optional<Long> removedMillisOf(String name) {
+    return number(REMOVAL, name, 1);
+  }
+
   /** Empty unless it is a {@link #markerName}. */
-  static Optional<Long> markedMillisOf(String name) {
-    return number(MARKER, name, 1);
+  static Optional<Long> markerOf(String name) {
+    return MARKER
+        .matcher(name)
+        .results()
+        .findFirst()
+        .map(parts -> HexFormat.fromHexDigitsToLong(parts.group(1)));
+  }
+
+  /** Whether it is a marker or a token, or what an interrupted upload of one has left. */
+  static boolean isProof(String name) {
+    return PROOF.matcher(name).find();
+  }
+
+  /** All names in a folder of the store. */
+  static List<String> namesIn(ObjectStore store, String path) throws ArchiveException {
+    var names = new ArrayList<String>();
+    for (List<String> page = store.list(path, "");
+        !page.isEmpty();
+        page = store.list(path, page.getLast())) {
+      names.addAll(page);
+    }
+    return names;
   }
 
   private static Optional<Long> number(Pattern pattern, String name, int position) {

@@ -81,6 +81,15 @@ record ObjectList(
         .values();
   }
 
+  Optional<ArchivedObject> named(String name) {
+    return forSameEntries(name).filter(object -> object.getName().equals(name));
+  }
+
+  /** The object that begins where the one with this name began. */
+  Optional<ArchivedObject> forSameEntries(String name) {
+    return ObjectFolder.fromIndexOf(name).map(byFirstIndex::get);
+  }
+
   boolean has(ArchivedObject object) {
     return object.equals(byFirstIndex.get(object.getFromIndex()));
   }

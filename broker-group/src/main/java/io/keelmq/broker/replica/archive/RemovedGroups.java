@@ -10,12 +10,13 @@ import java.util.Optional;
 
 /**
  * Deletes the objects of removed broker groups, at the leader of the first group. Backups may refer
- * to them, so they stay for the grace time. The rows do not say when a group was removed. So that
- * time begins with a marker in the group's folder, which the next leader finds too.
+ * to them, so they stay for the grace time, and while a backup has a hold on their folder. The rows
+ * do not say when a group was removed. So that time begins with a note in the group's folder, which
+ * the next leader finds too.
  *
  * <p>Owned by the archiver's thread.
  */
-record RemovedGroups(Group group) {
+record RemovedGroups(Group group, StoreMarker marker, Ownership ownership) {
 
   /** A removal is final, and its name is not used again. So a replaced leader decides correctly. */
   void sweep() throws IOException {
@@ -33,27 +34,32 @@ record RemovedGroups(Group group) {
   }
 
   private void sweep(ObjectFolder folder) throws IOException {
-    List<String> names = group.namesIn(folder);
-    List<String> objects =
-        names.stream().filter(name -> ObjectFolder.versionOf(name).isPresent()).toList();
-    List<String> markers =
-        names.stream().filter(name -> ObjectFolder.markedMillisOf(name).isPresent()).toList();
-    if (markers.stream().anyMatch(this::isExpired)) {
-      group.delete(objects);
-      group.delete(markers);
-    } else if (markers.isEmpty() && !objects.isEmpty()) {
-      mark(folder);
+    marker.require();
+    List<String> names = ObjectFolder.namesIn(group.store(), folder.path());
+    List<String> contents =
+        names.stream()
+            .filter(name -> ObjectFolder.versionOf(name).isPresent() || ObjectFolder.isProof(name))
+            .toList();
+    List<String> notes =
+        names.stream().filter(name -> ObjectFolder.removedMillisOf(name).isPresent()).toList();
+    if (notes.isEmpty() && !contents.isEmpty()) {
+      note(folder);
+    } else if (notes.stream().anyMatch(this::isExpired)
+        && new Holds(group).on(folder).findAny().isEmpty()
+        && ownership.isSole()) {
+      group.delete(contents);
+      group.delete(notes);
     }
   }
 
-  private boolean isExpired(String marker) {
-    Optional<Long> millis = ObjectFolder.markedMillisOf(marker);
+  private boolean isExpired(String note) {
+    Optional<Long> millis = ObjectFolder.removedMillisOf(note);
     return group.isOlder(millis.orElseThrow(), group.access().options.grace());
   }
 
-  private void mark(ObjectFolder folder) throws IOException {
+  private void note(ObjectFolder folder) throws IOException {
     group.requireLeadership();
     String note = "This broker group is removed. Its objects stay for archive.grace.\n";
-    group.store().put(folder.markerName(group.host().logTimeMillis()), note.getBytes(UTF_8));
+    group.store().put(folder.removalName(group.host().logTimeMillis()), note.getBytes(UTF_8));
   }
 }

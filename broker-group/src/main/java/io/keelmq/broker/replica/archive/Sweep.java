@@ -1,25 +1,32 @@
 package io.keelmq.broker.replica.archive;
 
 import io.keelmq.broker.archive.ArchiveException;
-import io.keelmq.broker.state.rows.ArchiveRows.Retired;
+import io.keelmq.v1.log.ArchivedObject;
 import io.keelmq.v1.log.ChangeArchive;
-import java.util.HashSet;
-import java.util.List;
+import java.util.TreeSet;
 
 /**
  * Deletes the objects in the group's folder that are not in its rows, and never will be: forgotten
  * ones, and those of interrupted uploads. An object can only be added at the version in its name.
  * So rows of a later version decide that, even those of a leader that was replaced.
  *
- * <p>Owned by the archiver's thread.
+ * <p>It also notices the objects that the folder lacks, so that they are repaired before a reader
+ * needs them. Owned by the archiver's thread.
  */
 final class Sweep {
-  private final Group group;
 
+  private final Group group;
+  private final StoreMarker marker;
+  private final Ownership ownership;
   private boolean isRequested = true;
 
-  Sweep(Group group) {
+  /** The last run has left objects, because another cluster might need them. */
+  private boolean isPostponed;
+
+  Sweep(Group group, StoreMarker marker, Ownership ownership) {
     this.group = group;
+    this.marker = marker;
+    this.ownership = ownership;
   }
 
   void request() {
@@ -27,6 +34,7 @@ final class Sweep {
   }
 
   void runIfRequested() throws ArchiveException {
+    isRequested |= isPostponed && ownership.seemsSole();
     if (isRequested && sweep(group.list())) {
       // This thread has no upload under way. An earlier one, whoever made it, ends with the
       // version.
@@ -38,15 +46,25 @@ final class Sweep {
 
   /** Returns whether an object is left that could still be added. */
   private boolean sweep(ObjectList list) throws ArchiveException {
-    var known = new HashSet<String>();
-    list.objects().forEach(object -> known.add(object.getName()));
-    list.retired().stream().map(Retired::name).forEach(known::add);
-    List<String> names = group.namesIn(group.folder());
-    group.delete(
-        names.stream()
-            .filter(name -> versionOf(name) < list.version() && !known.contains(name))
-            .toList());
+    marker.require();
+    var names = new TreeSet<>(ObjectFolder.namesIn(group.store(), group.folder().path()));
+    for (ArchivedObject object : list.objects()) {
+      if (!names.remove(object.getName()) && group.folder().owns(object)) {
+        group.troubles().suspect(object);
+      }
+    }
+    list.retired().forEach(retired -> names.remove(retired.name()));
+    isPostponed = !ownership.isSole();
+    if (isPostponed) {
+      return false;
+    }
+    group.delete(names.stream().filter(name -> isOrphan(name, list)).toList());
     return names.stream().anyMatch(name -> versionOf(name) == list.version());
+  }
+
+  private static boolean isOrphan(String name, ObjectList list) {
+    return versionOf(name) < list.version()
+        || (ObjectFolder.isProof(name) && name.endsWith(".part"));
   }
 
   private static long versionOf(String name) {

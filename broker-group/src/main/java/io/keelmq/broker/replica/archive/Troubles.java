@@ -2,14 +2,19 @@ package io.keelmq.broker.replica.archive;
 
 import io.keelmq.broker.archive.ArchiveException;
 import io.keelmq.v1.ArchiveStatus;
+import io.keelmq.v1.DamagedObject;
+import io.keelmq.v1.Loss;
 import io.keelmq.v1.log.ArchivedObject;
 import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,7 +27,12 @@ final class Troubles {
 
   /** A use of the store. Each can fail while the others work. */
   enum Work {
+    /** The look for the marker. It comes first, because its failure explains the others. */
+    MARKER,
+    TOKEN,
+    CONFIRMATION,
     CHECK,
+    REPAIR,
     UPLOAD,
     CLEANUP,
     READ
@@ -32,6 +42,11 @@ final class Troubles {
   private final Map<ArchivedObject, String> failedReads = new LinkedHashMap<>();
   private final Set<ArchivedObject> suspects = new LinkedHashSet<>();
   private final Map<ArchivedObject, String> damaged = new LinkedHashMap<>();
+
+  /** The damaged objects whose repair has failed at this leader. */
+  private final Map<ArchivedObject, Loss> losses = new HashMap<>();
+
+  private final Set<ArchivedObject> unrepairable = new HashSet<>();
 
   synchronized void failed(Work work, String why) {
     if (errors.put(work, why) == null) {
@@ -53,7 +68,14 @@ final class Troubles {
     }
     if (failure.kind() == ArchiveException.Kind.UNAVAILABLE) {
       failed(Work.READ, failure.getMessage());
-    } else if (!damaged.containsKey(object) && suspects.size() + damaged.size() < MAX_OBJECTS) {
+    } else {
+      suspect(object);
+    }
+  }
+
+  /** The archiver will read all of it. */
+  synchronized void suspect(ArchivedObject object) {
+    if (!damaged.containsKey(object) && suspects.size() + damaged.size() < MAX_OBJECTS) {
       suspects.add(object);
     }
   }
@@ -62,8 +84,14 @@ final class Troubles {
     failedReads.remove(object);
   }
 
+  /** An object is not missing just because a wrong store lacks it. */
   synchronized Optional<String> readFailure(ArchivedObject object) {
-    return Optional.ofNullable(failedReads.get(object));
+    return Optional.ofNullable(failedReads.get(object))
+        .map(why -> errors.getOrDefault(Work.MARKER, why));
+  }
+
+  synchronized boolean hasFailures() {
+    return !errors.isEmpty();
   }
 
   synchronized boolean hasFailed(Work work) {
@@ -82,9 +110,40 @@ final class Troubles {
     if (problem.isEmpty()) {
       damaged.remove(object);
       failedReads.remove(object);
+      losses.remove(object);
+      unrepairable.remove(object);
     } else if (damaged.size() < MAX_OBJECTS && damaged.put(object, problem.get()) == null) {
-      LOG.error("{}. Its messages cannot be read: restore it, or purge them", problem.get());
+      LOG.warn("{}. The leader writes it again if a replica has its messages", problem.get());
     }
+  }
+
+  synchronized Optional<ArchivedObject> nextRepair() {
+    return damaged.keySet().stream().filter(object -> !unrepairable.contains(object)).findFirst();
+  }
+
+  /** A repair has not found all messages. */
+  synchronized void lost(ArchivedObject object, Loss loss) {
+    if (!damaged.containsKey(object)) {
+      return;
+    }
+    unrepairable.add(object);
+    if (losses.put(object, loss) == null) {
+      LOG.error(
+          "{}, and {} of its messages were found nowhere else: `keelmq archive verify` lists them",
+          damaged.get(object),
+          loss.getMessages());
+    }
+  }
+
+  synchronized void retryRepairs(Predicate<Loss> which) {
+    unrepairable.removeIf(object -> which.test(losses.get(object)));
+  }
+
+  /** Forgets what only a leader can keep true. */
+  synchronized void endLeadership() {
+    List.of(Work.TOKEN, Work.REPAIR, Work.UPLOAD, Work.CLEANUP).forEach(this::succeeded);
+    losses.clear();
+    unrepairable.clear();
   }
 
   synchronized List<ArchivedObject> damaged() {
@@ -98,14 +157,18 @@ final class Troubles {
 
   /** Forgets the objects that are retired. */
   synchronized void keepOnly(ObjectList list) {
-    for (var objects : List.of(failedReads.keySet(), suspects, damaged.keySet())) {
+    for (var objects :
+        List.of(failedReads.keySet(), suspects, damaged.keySet(), losses.keySet(), unrepairable)) {
       objects.removeIf(object -> !list.has(object));
     }
   }
 
   synchronized void report(ArchiveStatus.Builder status) {
     status.setLastError(errors.values().stream().findFirst().orElse(""));
-    damaged.forEach(
-        (object, why) -> status.addDamagedBuilder().setName(object.getName()).setProblem(why));
+    damaged.forEach((object, why) -> {
+      DamagedObject.Builder one =
+          status.addDamagedBuilder().setName(object.getName()).setProblem(why);
+      Optional.ofNullable(losses.get(object)).ifPresent(one::setLoss);
+    });
   }
 }

@@ -10,6 +10,7 @@ import io.keelmq.failpoint.Failpoint;
 import io.keelmq.v1.log.ArchivedObject;
 import io.keelmq.v1.log.ChangeArchive;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,8 +18,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes objects, verifies them in the store, and commits them. Owned by the archiver's thread. */
-record Uploads(Group group, ArchiveChecks checks, Pace pace) {
+record Uploads(Group group, StoreMarker marker, ArchiveChecks checks, Pace pace) {
   private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
+
+  /** Takes the bodies of an object, by queue and offset. */
+  interface Writer {
+    void add(LiveBodies.Body body, ByteBuffer bytes) throws IOException;
+  }
+
+  /** Finds the body of each row in the range of an object. */
+  interface Content {
+    void writeTo(Writer writer) throws IOException;
+  }
 
   /** Archives the oldest due segment, or seals one. Returns whether another one may be due. */
   boolean next(ObjectList list, DueSegments.Due due, Duration after) throws IOException {
@@ -28,13 +39,28 @@ record Uploads(Group group, ArchiveChecks checks, Pace pace) {
     if (due.toIndex() == 0 || !keepRecentLocal(due.toIndex(), after)) {
       return false;
     }
-    upload(list, list.endIndex(), due.toIndex());
+    upload(list, list.endIndex(), due.toIndex(), ownBodies(list.endIndex(), due.toIndex()));
     return true;
   }
 
   /** Replaces an object by one in this group's folder that has only the live bodies. */
   void rewrite(ObjectList list, ArchivedObject object) throws IOException {
-    upload(list, object.getFromIndex(), object.getToIndex());
+    replace(list, object, ownBodies(object.getFromIndex(), object.getToIndex()));
+  }
+
+  /** Like {@link #rewrite}, with bodies from elsewhere. */
+  void replace(ObjectList list, ArchivedObject object, Content content) throws IOException {
+    upload(list, object.getFromIndex(), object.getToIndex(), content);
+  }
+
+  /** The bodies as this replica reads them, from its log or from the archive. */
+  private Content ownBodies(long fromIndex, long toIndex) {
+    return writer -> {
+      group.log().loadIntoPageCache(fromIndex, toIndex, _ -> pace.passed(0));
+      group
+          .bodies()
+          .visit(fromIndex, toIndex, body -> writer.add(body, group.messages().await(body.run())));
+    };
   }
 
   /**
@@ -58,9 +84,11 @@ record Uploads(Group group, ArchiveChecks checks, Pace pace) {
             group.host()::propose);
   }
 
-  private void upload(ObjectList list, long fromIndex, long toIndex) throws IOException {
+  private void upload(ObjectList list, long fromIndex, long toIndex, Content content)
+      throws IOException {
+    marker.require();
     ArchivedObject object =
-        store(group.folder().newName(list.version(), fromIndex), fromIndex, toIndex);
+        store(group.folder().newName(list.version(), fromIndex), fromIndex, toIndex, content);
     Failpoint.ARCHIVE_UPLOADED.hit();
     Optional<String> problem = checks.problemOf(object, pace::passed);
     if (problem.isPresent()) {
@@ -78,7 +106,8 @@ record Uploads(Group group, ArchiveChecks checks, Pace pace) {
         object.getName());
   }
 
-  private ArchivedObject store(String name, long fromIndex, long toIndex) throws IOException {
+  private ArchivedObject store(String name, long fromIndex, long toIndex, Content content)
+      throws IOException {
     // A body that several rows share is visited for each, and counted once by the ledger.
     long liveBytes =
         group.bodies().stretches().stream()
@@ -87,21 +116,14 @@ record Uploads(Group group, ArchiveChecks checks, Pace pace) {
             .sum();
     var visitedBytes = new AtomicLong();
     group.requireLeadership();
-    group.log().loadIntoPageCache(fromIndex, toIndex, bytes -> pace.passed(0));
     try (ObjectWriter writer = ObjectWriter.create(group.store(), name)) {
-      group
-          .bodies()
-          .visit(
-              fromIndex,
-              toIndex,
-              body -> {
-                group.requireLeadership();
-                StoredRun run = body.run();
-                writer.add(
-                    body.topicId(), body.queue(), run.address(), group.messages().await(run));
-                visitedBytes.addAndGet(run.storedBytes());
-                pace.passed(run.storedBytes());
-              });
+      content.writeTo((body, bytes) -> {
+        group.requireLeadership();
+        StoredRun run = body.run();
+        writer.add(body.topicId(), body.queue(), run.address(), bytes);
+        visitedBytes.addAndGet(run.storedBytes());
+        pace.passed(run.storedBytes());
+      });
       Failpoint.ARCHIVE_WRITTEN.hit();
       ArchiveObject written = writer.finish();
       return ArchivedObject.newBuilder()

@@ -11,6 +11,7 @@ import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.broker.state.table.Keys;
 import io.keelmq.broker.state.table.Table;
 import io.keelmq.broker.state.table.TableReads;
+import io.keelmq.v1.log.HeldKey;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -39,15 +40,18 @@ public final class LiveBodies {
    * The body of one row.
    *
    * @param run with its log time
+   * @param held names the row of a pending message
    */
-  public record Body(long topicId, int queue, StoredRun run) {
-    static Body of(Table table, TableReads.Row row) {
+  public record Body(long topicId, int queue, StoredRun run, Optional<HeldKey> held) {
+    public static Body of(Table table, TableReads.Row row) {
       if (table == Table.HELD) {
         var held = BodyAddresses.held(row.key(), row.value());
-        return new Body(held.key().getTopicId(), BodyRow.PENDING, held.run());
+        return new Body(
+            held.key().getTopicId(), BodyRow.PENDING, held.run(), Optional.of(held.key()));
       }
       var found = BodyAddresses.run(row.key(), row.value());
-      return new Body(found.key().getTopicId(), found.key().getQueue(), found.run());
+      return new Body(
+          found.key().getTopicId(), found.key().getQueue(), found.run(), Optional.empty());
     }
 
     public boolean isPending() {

@@ -97,7 +97,7 @@ final class ReplicaCalls {
   }
 
   /** Blocks no thread until the result is there. */
-  private <R> void answer(CompletableFuture<R> result, StreamObserver<R> caller) {
+  <R> void answer(CompletableFuture<R> result, StreamObserver<R> caller) {
     result.whenComplete((response, failure) ->
         context.call(
             () -> {

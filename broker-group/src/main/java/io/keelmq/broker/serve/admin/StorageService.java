@@ -3,20 +3,34 @@ package io.keelmq.broker.serve.admin;
 import io.grpc.stub.StreamObserver;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaControl.DiskTrouble;
+import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.common.Observers;
+import io.keelmq.v1.ReadBodiesRequest;
+import io.keelmq.v1.ReadBodiesResponse;
 import io.keelmq.v1.ReportLowDiskRequest;
 import io.keelmq.v1.ReportLowDiskResponse;
 import io.keelmq.v1.ReportNotStandingRequest;
 import io.keelmq.v1.ReportNotStandingResponse;
 import io.keelmq.v1.StorageGrpc;
 
-/** {@code keelmq.v1.Storage}: receives disk status reports from other replicas. Thread-safe. */
+/**
+ * {@code keelmq.v1.Storage}: receives disk status reports from other replicas, and sends them
+ * bodies for a repair. Thread-safe.
+ */
 public final class StorageService extends StorageGrpc.StorageImplBase {
 
   private final ReplicaControl control;
+  private final ReplicaCalls replicaCalls;
 
-  public StorageService(ReplicaControl control) {
+  public StorageService(ServerContext context, ReplicaControl control) {
     this.control = control;
+    this.replicaCalls = new ReplicaCalls(context, control);
+  }
+
+  @Override
+  public void readBodies(ReadBodiesRequest request, StreamObserver<ReadBodiesResponse> caller) {
+    Observers.calm(caller);
+    replicaCalls.answer(control.readBodies(request), caller);
   }
 
   @Override

@@ -11,6 +11,7 @@ import io.keelmq.broker.serve.rpc.LeaderForwarder;
 import io.keelmq.common.BrokerGroupHeader;
 import io.keelmq.common.StatusDetails;
 import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.ArchiveGrpc;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.InspectGrpc;
 import io.keelmq.v1.SdkProducersGrpc;
@@ -33,7 +34,11 @@ final class BrokerGroupDispatch {
   /** Services whose calls any replica of a group can serve, by itself or through its leader. */
   private static final Set<String> FOR_ANY_REPLICA =
       Set.of(
-          StreamsGrpc.SERVICE_NAME, AdminGrpc.SERVICE_NAME, InspectGrpc.SERVICE_NAME, SDK_SERVICE);
+          StreamsGrpc.SERVICE_NAME,
+          AdminGrpc.SERVICE_NAME,
+          InspectGrpc.SERVICE_NAME,
+          ArchiveGrpc.SERVICE_NAME,
+          SDK_SERVICE);
 
   private static final String HOST_GROUP = AdminGrpc.getHostGroupMethod().getFullMethodName();
 
@@ -51,6 +56,8 @@ final class BrokerGroupDispatch {
           AdminGrpc.getRebuildReplicaMethod().getFullMethodName(),
           AdminGrpc.getTakeSnapshotMethod().getFullMethodName(),
           AdminGrpc.getVerifyArchiveMethod().getFullMethodName(),
+          ArchiveGrpc.getClaimArchiveMethod().getFullMethodName(),
+          ArchiveGrpc.getGiveUpMessagesMethod().getFullMethodName(),
           AdminGrpc.getCopySnapshotMethod().getFullMethodName());
 
   private final String first;

@@ -8,6 +8,7 @@ import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.serve.access.AccessCalls;
 import io.keelmq.broker.serve.admin.AdminChanges;
 import io.keelmq.broker.serve.admin.AdminService;
+import io.keelmq.broker.serve.admin.ArchiveService;
 import io.keelmq.broker.serve.admin.BrokerGroupHosting;
 import io.keelmq.broker.serve.admin.HeldListing;
 import io.keelmq.broker.serve.admin.StorageService;
@@ -121,7 +122,8 @@ final class BrokerGroupServices {
                 new AccessCalls(context, accounts))
             .bindService());
     add(new OffsetsService(context).bindService());
-    add(new StorageService(control).bindService());
+    add(new StorageService(context, control).bindService());
+    add(new ArchiveService(context, control).bindService());
     add(new BatchSendsService(context).bindService());
     add(new ChecksService(context, heard).bindService());
     add(new CatalogueService(context, follower).bindService());

@@ -445,7 +445,7 @@ public final class BrokerState {
           relocations.apply(entry, command.getRelocateBodies(), placed.bodyPositions());
       case CHANGE_ARCHIVE -> ArchiveRows.change(tables, entry, command.getChangeArchive());
       case RECORD_STORE -> StoreRow.replace(tables, command.getRecordStore().getRecord());
-      case KEEP_OBJECTS -> BackupHolds.change(tables, command.getKeepObjects());
+      case KEEP_OBJECTS -> BackupHolds.change(tables, entry, command.getKeepObjects());
       case GIVE_UP_BODIES -> lostMessages.apply(entry, command.getGiveUpBodies());
       case TRIM_QUEUES -> trim(entry, command.getTrimQueues());
       case RECORD_MEMBERS,

@@ -50,6 +50,7 @@ import io.keelmq.broker.state.offsets.ImportedRetries;
 import io.keelmq.broker.state.offsets.KeptMessages;
 import io.keelmq.broker.state.offsets.MemberFilters;
 import io.keelmq.broker.state.offsets.QueueLocks;
+import io.keelmq.broker.state.rows.ArchiveRows;
 import io.keelmq.broker.state.rows.Capacities;
 import io.keelmq.broker.state.rows.CatalogueRows;
 import io.keelmq.broker.state.rows.Counters;
@@ -356,6 +357,10 @@ public final class StateView {
 
   public RetryView retries(String consumerGroup) {
     return new RetryView(tables, consumerGroup);
+  }
+
+  public ArchiveRows archive() {
+    return new ArchiveRows(tables);
   }
 
   /** Translates between the log times of the rows and the time of day. */

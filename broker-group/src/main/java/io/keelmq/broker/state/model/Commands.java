@@ -34,6 +34,9 @@ public final class Commands {
   /** In {@code SetOffsets.Commit.topic_id}: the commit is valid in any topic of its name. */
   public static final long ANY_TOPIC = 0;
 
+  /** In {@code BackupHold.to_version}: the backup is being made. */
+  public static final long OPEN_HOLD = Long.MAX_VALUE;
+
   private static final Map<Descriptor, List<FieldDescriptor>> FIELDS_BY_TYPE =
       LogCommand.getDescriptor().getOneofs().get(0).getFields().stream()
           .collect(groupingBy(FieldDescriptor::getMessageType));

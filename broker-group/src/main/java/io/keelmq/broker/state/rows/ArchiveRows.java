@@ -14,6 +14,7 @@ import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 import io.keelmq.v1.log.ArchivedObject;
 import io.keelmq.v1.log.ChangeArchive;
+import io.keelmq.v1.log.StoreRecord;
 import java.util.List;
 import java.util.Optional;
 
@@ -63,6 +64,14 @@ public record ArchiveRows(TableReads tables) {
     return tables.range(Table.META, prefix, Keys.after(prefix), Integer.MAX_VALUE).stream()
         .map(ArchiveRows::retired)
         .toList();
+  }
+
+  public StoreRecord store() {
+    return StoreRow.read(tables);
+  }
+
+  public BackupHolds holds() {
+    return new BackupHolds(tables);
   }
 
   public static Outcome change(Tables tables, LogEntryInfo entry, ChangeArchive command) {

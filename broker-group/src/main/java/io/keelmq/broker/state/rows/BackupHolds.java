@@ -1,6 +1,7 @@
 package io.keelmq.broker.state.rows;
 
 import io.keelmq.broker.state.model.Limits;
+import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Outcome;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
@@ -36,8 +37,8 @@ public record BackupHolds(TableReads tables) {
         .toList();
   }
 
-  public static Outcome change(Tables tables, KeepObjects command) {
-    BackupHold hold = command.getHold();
+  public static Outcome change(Tables tables, LogEntryInfo entry, KeepObjects command) {
+    BackupHold hold = command.getHold().toBuilder().setSetMillis(entry.timeMillis()).build();
     if (!ArchiveRows.isName(hold.getFolder()) || !ArchiveRows.isName(hold.getBackupId())) {
       return Outcome.rejected(Rejection.INVALID, "expected a folder and the id of a backup");
     }
@@ -70,11 +71,12 @@ public record BackupHolds(TableReads tables) {
   }
 
   private static byte[] encode(BackupHold hold) {
-    return new RowWriter(32)
+    return new RowWriter(40)
         .int64(hold.getFromVersion())
         .int64(hold.getToVersion())
         .int64(hold.getUntilMillis())
-        .int64(hold.getAbandonedMillis())
+        .int64(hold.getKeepMillis())
+        .int64(hold.getSetMillis())
         .done();
   }
 
@@ -87,7 +89,8 @@ public record BackupHolds(TableReads tables) {
         .setFromVersion(in.int64())
         .setToVersion(in.int64())
         .setUntilMillis(in.int64())
-        .setAbandonedMillis(in.int64())
+        .setKeepMillis(in.int64())
+        .setSetMillis(in.int64())
         .build();
   }
 }

@@ -52,6 +52,7 @@ public final class StoreRow {
             .text(store.getFolder())
             .int64(store.getMarker())
             .int64(store.getConfirmedIndex())
+            .int64(store.getConfirmedVersion())
             .int64(store.getTokenMillis())
             .int8(store.getContested() ? 1 : 0);
     store.getTokensList().forEach(token -> out.int64(token.getWriter()).int64(token.getSequence()));
@@ -66,6 +67,7 @@ public final class StoreRow {
             .setFolder(in.text())
             .setMarker(in.int64())
             .setConfirmedIndex(in.int64())
+            .setConfirmedVersion(in.int64())
             .setTokenMillis(in.int64())
             .setContested(in.int8() == 1);
     while (in.hasMore()) {

@@ -1,11 +1,14 @@
 package io.keelmq.broker.replica.archive;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.Deadline;
+import io.keelmq.broker.ArchivePeers;
 import io.keelmq.broker.Proposal;
 import io.keelmq.broker.ProposalOutcome;
+import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.archive.ArchiveException;
 import io.keelmq.broker.archive.ArchiveOptions;
 import io.keelmq.broker.archive.BufferedUpload;
@@ -45,7 +48,11 @@ import io.keelmq.raftlog.SegmentedLogOptions;
 import io.keelmq.raftlog.disk.RealDisk;
 import io.keelmq.server.Scheduler;
 import io.keelmq.v1.ArchiveStatus;
+import io.keelmq.v1.ReadBodiesRequest;
+import io.keelmq.v1.ReadBodiesResponse;
 import io.keelmq.v1.log.ArchivedObject;
+import io.keelmq.v1.log.BackupHold;
+import io.keelmq.v1.log.KeepObjects;
 import io.keelmq.v1.log.LogCommand;
 import io.keelmq.v1.log.RaiseFeatureLevel;
 import java.io.IOException;
@@ -55,22 +62,26 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * The real log, rows, retention and archiver of one replica, on one thread and in virtual time.
- * Every command is committed at once.
+ * Every command is committed at once, also at the other replicas of {@link #threeReplicas}.
  */
 final class ArchivedGroup implements AutoCloseable {
   static final Duration AFTER = Duration.ofMinutes(10);
@@ -91,24 +102,85 @@ final class ArchivedGroup implements AutoCloseable {
 
   Interference interference = Interference.NONE;
   boolean leads = true;
+
+  /** It does no work and answers no other replica, but has the whole log when it returns. */
+  boolean isDown;
+
+  /** Where this replica's way to the store ends. */
+  Path mount;
+
+  Duration grace = GRACE;
+  Optional<Duration> after = Optional.of(AFTER);
+  Optional<String> firstGroup = Optional.empty();
+
+  /** Up to where the log is deleted. A test can plant a fault here. */
+  ToLongFunction<ArchivedGroup> droppable = replica -> replica.archiver.droppableIndex();
+
+  /** With this one. */
+  final List<ArchivedGroup> replicas;
+
   ArchivedLog messages;
   Archiver archiver;
 
-  private final Path folder;
+  private final String node;
   private final BrokerState state;
   private final RowLedger ledger;
   private final CommittedLog local;
   private final LogRetention retention;
 
   /** Every entry that was ever appended. */
-  private final Map<Long, ByteBuffer> entries = new HashMap<>();
+  private final Map<Long, ByteBuffer> entries = new TreeMap<>();
 
   private long nowMillis = 1_800_000_000_000L;
   private long sequence;
 
+  /** The only replica of its group. */
   ArchivedGroup(Path folder) throws IOException {
-    this.folder = folder;
-    bucket = Files.createDirectories(folder.resolve("bucket"));
+    this(folder, LevelRange.NEWEST);
+  }
+
+  ArchivedGroup(Path folder, int level) throws IOException {
+    this(folder, folder.resolve("bucket"), new ArrayList<>());
+    restart(OWN);
+    raiseTo(level);
+  }
+
+  /** Returns the leader. It closes the others too. */
+  static ArchivedGroup threeReplicas(Path folder, int level) throws IOException {
+    var replicas = new ArrayList<ArchivedGroup>();
+    while (replicas.size() < 3) {
+      var _ =
+          new ArchivedGroup(
+              folder.resolve("n" + replicas.size()), folder.resolve("bucket"), replicas);
+    }
+    replicas.forEach(replica -> replica.restart(OWN));
+    replicas.getFirst().takeOver();
+    replicas.getFirst().raiseTo(level);
+    return replicas.getFirst();
+  }
+
+  /**
+   * Another cluster with this one's rows and store. It has only the log that this replica has left.
+   *
+   * @param own {@link #OWN} for a copy of the data folders, another one for a restore
+   */
+  ArchivedGroup copy(Path to, ObjectFolder own) throws IOException {
+    var copy = new ArchivedGroup(to, bucket, new ArrayList<>());
+    copy.restart(own);
+    entries.values().forEach(copy::append);
+    copy.sequence = sequence + 1_000_000;
+    copy.log.truncatePrefix(copy.log.last());
+    copy.log.retain(log.physicalFirst());
+    copy.retention.check();
+    return copy;
+  }
+
+  private ArchivedGroup(Path folder, Path bucket, List<ArchivedGroup> replicas) throws IOException {
+    this.bucket = Files.createDirectories(bucket);
+    this.mount = bucket;
+    this.replicas = replicas;
+    this.node = "n" + replicas.size();
+    replicas.add(this);
     log =
         SegmentedLog.open(
             SegmentedLogOptions.in(folder.resolve("log"))
@@ -126,7 +198,7 @@ final class ArchivedGroup implements AutoCloseable {
             log,
             rows,
             ledger,
-            () -> archiver.checkedIndex(),
+            () -> droppable.applyAsLong(this),
             rows::flush,
             view,
             new Snapshots(null, null, log, null, null, null, counters, Runnable::run),
@@ -134,11 +206,17 @@ final class ArchivedGroup implements AutoCloseable {
             () -> Duration.ZERO,
             counters,
             new DeadBytes(log, counters, Duration.ZERO, () -> 0));
-    restart(OWN);
-    for (int level = LevelRange.FIRST + 1; level <= LevelRange.NEWEST; level++) {
+  }
+
+  void raiseTo(int newLevel) {
+    for (int level = view.features().level() + 1; level <= newLevel; level++) {
       apply(Commands.of(RaiseFeatureLevel.newBuilder().setLevel(level).setSoftwareVersion("1")));
     }
-    retention.check();
+    replicas.forEach(replica -> replica.retention.check());
+  }
+
+  void takeOver() {
+    replicas.forEach(replica -> replica.leads = replica == this);
   }
 
   /** Loses all that the archiver and the reader have in memory. */
@@ -148,13 +226,23 @@ final class ArchivedGroup implements AutoCloseable {
   }
 
   ArchivedLog newLog() {
-    var options = new ArchiveOptions("file://" + bucket, Optional.of(AFTER), GRACE, Store::new);
+    var options = new ArchiveOptions("file://" + bucket, after, grace, Store::new);
     var access = new ArchiveAccess(options, new OneThread(), new MemoryShare(1 << 20));
     return new ArchivedLog(local, log::physicalFirst, rows.committed(), Optional.of(access));
   }
 
   Archiver newArchiver(ObjectFolder own, ArchivedLog reads) {
-    return new Archiver(new Leader(), own, reads, log, view, bodies());
+    var members =
+        replicas.stream()
+            .map(replica -> new ReplicaControl.Member(replica.node, "", 1, ""))
+            .toList();
+    var others =
+        new OtherReplicas(
+            node,
+            new ReplicaControl.Plan(own.clusterId(), own.brokerGroup(), members),
+            view,
+            new Peers());
+    return new Archiver(new Leader(), own, others, reads, log, view, bodies());
   }
 
   LiveBodies bodies() {
@@ -175,7 +263,8 @@ final class ArchivedGroup implements AutoCloseable {
 
   private void send(String topic, int queue, int bytes, Placing placing) {
     var records = new byte[bytes];
-    new Random(++sequence).nextBytes(records);
+    sequence = 1 + Math.max(sequence, log.last());
+    new Random(sequence).nextBytes(records);
     Run run = TestCommands.run(topic, queue, 2, 0, bytes, List.of(), placing);
     var first = TestCommands.producerSequence("p" + sequence, 1, 1);
     Reply reply = apply(TestCommands.sendMessages(first, List.of(run)), ByteBuffer.wrap(records));
@@ -189,9 +278,27 @@ final class ArchivedGroup implements AutoCloseable {
             List.of(TestCommands.trim(id, queue, toOffset, TestCommands.byPurge()))));
   }
 
+  void hold(String backup, ObjectFolder on, long fromVersion, long toVersion, Duration time) {
+    var hold =
+        BackupHold.newBuilder()
+            .setBackupId(backup)
+            .setFolder(on.path())
+            .setFromVersion(fromVersion)
+            .setToVersion(toVersion)
+            .setUntilMillis(nowMillis + time.toMillis())
+            .setKeepMillis(time.toMillis());
+    assertEquals(new Reply.Done(), apply(Commands.of(KeepObjects.newBuilder().setHold(hold))));
+  }
+
   Reply apply(LogCommand command, ByteBuffer... records) {
+    long millis = replicas.stream().mapToLong(replica -> replica.nowMillis).max().orElseThrow();
+    ByteBuffer entry = LogEntryBytes.encode(millis, List.of(command), List.of(records));
+    return replicas.stream().map(replica -> replica.append(entry)).toList().getFirst();
+  }
+
+  private Reply append(ByteBuffer entry) {
     long index = log.last() + 1;
-    ByteBuffer entry = LogEntryBytes.encode(nowMillis, List.of(command), List.of(records));
+    nowMillis = LogEntryBytes.timeMillis(entry).orElseThrow();
     entries.put(index, entry.duplicate());
     log.append(
         List.of(new LogRecord(index, 1, LogRecord.Type.DATA, entry.duplicate())), SegmentStart::is);
@@ -208,20 +315,28 @@ final class ArchivedGroup implements AutoCloseable {
     apply(TestCommands.advanceTime());
   }
 
-  /** A round of the archiver. Then the log deletes what it may, as after snapshots. */
+  /** A round of each archiver. Then its log deletes what it may, as after snapshots. */
   void round() {
-    archiver.run();
-    log.truncatePrefix(log.last());
-    retention.check();
+    for (ArchivedGroup replica : replicas) {
+      if (!replica.isDown) {
+        replica.archiver.run();
+        replica.log.truncatePrefix(replica.log.last());
+        replica.retention.check();
+      }
+    }
+  }
+
+  void rounds(int count) {
+    for (int i = 0; i < count; i++) {
+      round();
+    }
   }
 
   /** Enough time and rounds for all messages to reach the archive, and for a cleanup to end. */
   void settle() {
     for (int step = 0; step < 8; step++) {
       pass(GRACE);
-      for (int round = 0; round < 6; round++) {
-        round();
-      }
+      rounds(6);
     }
   }
 
@@ -253,11 +368,17 @@ final class ArchivedGroup implements AutoCloseable {
     return found;
   }
 
+  /** Without markers and tokens. */
   Set<String> namesInStore() throws IOException {
+    return namesIn(bucket);
+  }
+
+  static Set<String> namesIn(Path bucket) throws IOException {
     try (Stream<Path> files = Files.walk(bucket)) {
       return files
           .filter(Files::isRegularFile)
           .map(file -> bucket.relativize(file).toString())
+          .filter(name -> !ObjectFolder.isProof(name))
           .collect(Collectors.toSet());
     }
   }
@@ -270,8 +391,45 @@ final class ArchivedGroup implements AutoCloseable {
 
   @Override
   public void close() {
-    rows.close();
-    log.close();
+    for (ArchivedGroup replica : replicas) {
+      replica.rows.close();
+      replica.log.close();
+    }
+  }
+
+  private final class Peers implements ArchivePeers {
+    @Override
+    public CompletableFuture<ArchiveStatus> status(ReplicaControl.Member member) {
+      return ask(member, ArchivedGroup::status);
+    }
+
+    @Override
+    public CompletableFuture<ReadBodiesResponse> bodies(
+        ReplicaControl.Member member, ReadBodiesRequest request) {
+      return ask(
+          member,
+          other -> {
+            try {
+              return Archiver.readBodies(other.messages, request);
+            } catch (ReplicaControl.Refused e) {
+              throw new AssertionError(e);
+            }
+          });
+    }
+
+    @Override
+    public Optional<String> firstGroup() {
+      return firstGroup;
+    }
+
+    private <R> CompletableFuture<R> ask(
+        ReplicaControl.Member member, Function<ArchivedGroup, R> question) {
+      return replicas.stream()
+          .filter(other -> other.node.equals(member.node()) && !other.isDown)
+          .findAny()
+          .map(other -> CompletableFuture.completedFuture(question.apply(other)))
+          .orElseGet(() -> CompletableFuture.failedFuture(new IOException("it is down")));
+    }
   }
 
   private final class Leader implements Archiver.Host {
@@ -311,36 +469,38 @@ final class ArchivedGroup implements AutoCloseable {
   private final class Store implements ObjectStore {
     @Override
     public Upload upload(String name) {
+      Path file = mount.resolve(name);
       return new BufferedUpload(content ->
           call(
               "put",
               () -> {
-                Files.createDirectories(bucket.resolve(name).getParent());
-                Files.write(bucket.resolve(name), content);
+                Files.createDirectories(file.getParent());
+                Files.write(file, content);
               }));
     }
 
     @Override
     public long size(String name) throws ArchiveException {
       call("get", () -> {});
-      return new FileStore(bucket).size(name);
+      return new FileStore(mount).size(name);
     }
 
     @Override
     public byte[] get(String name, long position, int bytes) throws ArchiveException {
       call("get", () -> {});
-      return new FileStore(bucket).get(name, position, bytes);
+      return new FileStore(mount).get(name, position, bytes);
     }
 
     @Override
     public List<String> list(String folder, String after) throws ArchiveException {
       call("list", () -> {});
-      return new FileStore(bucket).list(folder, after);
+      return new FileStore(mount).list(folder, after);
     }
 
     @Override
     public void delete(String name) throws ArchiveException {
-      call("delete", () -> Files.deleteIfExists(bucket.resolve(name)));
+      Path file = mount.resolve(name);
+      call("delete", () -> Files.deleteIfExists(file));
     }
 
     private void call(String step, Archiver.Task effect) throws ArchiveException {

@@ -60,21 +60,22 @@ class ArchiverTest {
     group.send("t", 0, 100);
 
     group.pass(AFTER.minus(SECOND));
-    rounds(3);
+    group.rounds(3);
     assertEquals(Set.of(), group.namesInStore());
     group.pass(SECOND);
-    rounds(3);
+    group.rounds(3);
 
     assertEquals(1, group.status().getObjects());
     assertEquals(100, group.status().getBodyBytes());
     group.pass(SECOND);
-    rounds(1);
+    group.rounds(1);
     assertTrue(group.messages.isArchived(first().logIndex()));
     assertEquals(List.of(), group.unreadable());
   }
 
   @Test
   void whileTheStoreIsDownTheLogStaysAndTheLagIsReported() {
+    group.round();
     sendMany(0);
     group.interference = failing("put");
 
@@ -109,7 +110,7 @@ class ArchiverTest {
 
     assertEquals(1, failures.get());
     assertTrue(group.status().getObjects() > 2);
-    assertEquals(group.status().getEndIndex(), group.archiver.checkedIndex());
+    assertEquals(group.status().getEndIndex(), group.status().getCheckedIndex());
   }
 
   @Test
@@ -182,7 +183,7 @@ class ArchiverTest {
     assertEquals(List.of(first()), group.unreadable());
     assertEquals(Optional.empty(), group.messages.stored(first()));
     assertEquals(Optional.empty(), group.messages.archiveDamage(first()));
-    rounds(1);
+    group.rounds(1);
 
     assertTrue(group.messages.archiveFailure(first().logIndex()).orElseThrow().contains("missing"));
     assertEquals(1, group.status().getDamagedCount());
@@ -238,7 +239,7 @@ class ArchiverTest {
     assertEquals(Optional.empty(), group.messages.archiveDamage(first()));
     assertThrows(ReplicaControl.Refused.class, this::verify);
     group.interference = ArchivedGroup.Interference.NONE;
-    rounds(1);
+    group.rounds(1);
     assertEquals(0, group.status().getDamagedCount());
     assertEquals("", group.status().getLastError());
   }
@@ -251,10 +252,10 @@ class ArchiverTest {
 
     group.purge("t", 0, 2);
     group.pass(GRACE);
-    rounds(3);
+    group.rounds(3);
     group.restart(ArchivedGroup.OWN);
     group.pass(GRACE.minus(SECOND));
-    rounds(3);
+    group.rounds(3);
 
     assertEquals(1, group.status().getRetiredObjects());
     assertEquals(names, group.namesInStore());
@@ -288,7 +289,7 @@ class ArchiverTest {
     group.leads = false;
     PathUtils.delete(group.bucket.resolve("elsewhere"));
 
-    rounds(1);
+    group.rounds(1);
 
     assertTrue(group.status().getDamaged(0).getProblem().contains("missing"));
   }
@@ -343,7 +344,7 @@ class ArchiverTest {
     sendMany(0);
 
     group.pass(AFTER);
-    rounds(3);
+    group.rounds(3);
 
     assertTrue(group.status().getObjects() > 0);
     assertTrue(
@@ -393,18 +394,12 @@ class ArchiverTest {
     }
   }
 
-  private void rounds(int count) {
-    for (int i = 0; i < count; i++) {
-      group.round();
-    }
-  }
-
   private StoredRun first() {
     return group.runs(Table.RUNS).get(0);
   }
 
   private VerifyArchiveResponse verify() throws ReplicaControl.Refused {
-    return group.archiver.verify(VerifyArchiveRequest.getDefaultInstance());
+    return group.archiver.calls().verify(VerifyArchiveRequest.getDefaultInstance());
   }
 
   private static ArchivedGroup.Interference failing(String failed) {

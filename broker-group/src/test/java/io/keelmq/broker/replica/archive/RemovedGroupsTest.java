@@ -4,6 +4,7 @@ import static io.keelmq.broker.replica.archive.ArchivedGroup.GRACE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.archive.FileStore;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.RemovalStage;
 import io.keelmq.broker.state.testing.TestCommands;
@@ -37,20 +38,44 @@ class RemovedGroupsTest {
   }
 
   @Test
-  void theObjectsStayForTheGraceTimeWhichARestartDoesNotProlong() throws IOException {
-    String object = put("cluster", "g1");
-    first.settle();
-    remove("g1");
-    first.pass(GRACE);
-    first.round();
+  void theObjectsStayForTheGraceTime() throws IOException {
+    String object = noteRemovalOfAGroup();
 
     first.pass(GRACE.minus(SECOND));
-    restart(ArchivedGroup.OWN);
+    beginCycle();
     assertTrue(first.namesInStore().contains(object));
 
     first.pass(SECOND);
-    restart(ArchivedGroup.OWN);
+    beginCycle();
     assertEquals(Set.of(), first.namesInStore());
+  }
+
+  @Test
+  void aRestartDoesNotBeginTheGraceTimeAgain() throws IOException {
+    noteRemovalOfAGroup();
+
+    first.restart(ArchivedGroup.OWN);
+    for (int change = 0; change < Ownership.CHANGES_BEFORE_DELETION; change++) {
+      first.pass(GRACE.dividedBy(Ownership.CHANGES_BEFORE_DELETION));
+      first.rounds(2);
+    }
+
+    assertEquals(Set.of(), first.namesInStore());
+  }
+
+  @Test
+  void aBackupKeepsThemUntilItsDate() throws IOException {
+    String object = put("cluster", "g1");
+    write(new ObjectFolder("cluster", "g1").markerName(7));
+    first.hold("monday", new ObjectFolder("cluster", "g1"), 0, 0, Duration.ofDays(1));
+    remove("g1");
+
+    first.settle();
+    assertTrue(first.namesInStore().contains(object));
+
+    first.pass(Duration.ofDays(1));
+    first.settle();
+    assertEquals(List.of(), new FileStore(first.bucket).list("cluster/g1", ""));
   }
 
   @Test
@@ -92,6 +117,23 @@ class RemovedGroupsTest {
     first.settle();
 
     assertEquals(Set.of(object), first.namesInStore());
+  }
+
+  private String noteRemovalOfAGroup() throws IOException {
+    String object = put("cluster", "g1");
+    first.settle();
+    remove("g1");
+    first.pass(GRACE);
+    first.round();
+    return object;
+  }
+
+  /** Each new term of a leader begins with a cycle. */
+  private void beginCycle() {
+    first.leads = false;
+    first.round();
+    first.leads = true;
+    first.round();
   }
 
   private void remove(String name) {

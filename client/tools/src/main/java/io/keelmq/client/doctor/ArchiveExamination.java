@@ -6,20 +6,28 @@ import io.keelmq.client.doctor.Finding.Kind;
 import io.keelmq.common.Durations;
 import io.keelmq.common.Sizes;
 import io.keelmq.v1.ArchiveStatus;
+import io.keelmq.v1.DamagedObject;
+import io.keelmq.v1.Loss;
 import io.keelmq.v1.ReplicaRole;
 import io.keelmq.v1.ReplicaStatus;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Checks the archive of each broker group. Stateless. */
 public final class ArchiveExamination {
   static final Duration MAX_LAG = Duration.ofHours(1);
+
+  /** With less time left for the copy of inherited objects, the note becomes a warning. */
+  static final Duration LEAST_INHERITED_TIME = Duration.ofDays(1);
 
   private ArchiveExamination() {}
 
@@ -42,7 +50,8 @@ public final class ArchiveExamination {
           differentUrls(group).ifPresent(findings::add);
           statuses(group).forEach(status -> unavailable(status).ifPresent(findings::add));
           lags(name, archive).ifPresent(findings::add);
-          inherited(name, archive).ifPresent(findings::add);
+          contested(name, archive).ifPresent(findings::add);
+          inherited(group, archive).ifPresent(findings::add);
         });
     return findings;
   }
@@ -52,18 +61,61 @@ public final class ArchiveExamination {
   }
 
   private static Optional<Finding> damaged(GroupState group) {
-    var problems = new TreeMap<String, String>();
+    var objects = new TreeMap<String, DamagedObject>();
+    var nodes = new TreeSet<String>();
     statuses(group)
-        .flatMap(status -> status.getArchive().getDamagedList().stream())
-        .forEach(object -> problems.put(object.getName(), object.getProblem()));
-    return Optional.ofNullable(problems.firstEntry())
-        .map(first ->
-            Finding.critical(
-                Kind.ARCHIVE_DAMAGED,
-                group.route().getBrokerGroup(),
-                "cannot read %d of its archived objects, so consumers wait and readers fail: %s"
-                    .formatted(problems.size(), first.getValue()),
-                "restore the objects in the store, and run `keelmq archive verify`"));
+        .forEach(status ->
+            status
+                .getArchive()
+                .getDamagedList()
+                .forEach(object -> {
+                  objects.merge(
+                      object.getName(), object, (one, other) -> one.hasLoss() ? one : other);
+                  nodes.add(status.getNode());
+                }));
+    if (objects.isEmpty()) {
+      return Optional.empty();
+    }
+    String name = group.route().getBrokerGroup();
+    List<DamagedObject> lost = objects.values().stream().filter(DamagedObject::hasLoss).toList();
+    if (lost.isEmpty()) {
+      return Optional.of(
+          Finding.critical(
+              Kind.ARCHIVE_DAMAGED,
+              name,
+              "cannot read %d of its archived objects at %s: %s"
+                  .formatted(
+                      objects.size(),
+                      String.join(", ", nodes),
+                      objects.firstEntry().getValue().getProblem()),
+              "wait for the leader to write them again. If it does not, check that all brokers reach the same store"));
+    }
+    Loss first = lost.getFirst().getLoss();
+    return Optional.of(
+        Finding.critical(
+            Kind.ARCHIVE_DAMAGED,
+            name,
+            "finds %d archived messages nowhere, so consumers wait and readers fail: %s. It had %s"
+                .formatted(
+                    lost.stream().mapToLong(object -> object.getLoss().getMessages()).sum(),
+                    lost.getFirst().getProblem(),
+                    String.join("; ", LossText.lines(first))),
+            first.getUnansweredCount() > 0
+                ? "bring back %s, which may have them"
+                    .formatted(String.join(", ", first.getUnansweredList()))
+                : "restore the objects in the store, and run `keelmq archive verify`. If they are gone, run `keelmq archive give-up`"));
+  }
+
+  private static Optional<Finding> contested(String group, ArchiveStatus archive) {
+    if (!archive.getContested()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Finding.warning(
+            Kind.ARCHIVE_CONTESTED,
+            group,
+            "deletes nothing in the archive, because another cluster with the same id has written to its folder",
+            "stop the cluster that was started from copies of data folders, or give it a copy of the store. Then run `keelmq archive claim`"));
   }
 
   private static Optional<Finding> differentUrls(GroupState group) {
@@ -97,7 +149,7 @@ public final class ArchiveExamination {
                 Kind.ARCHIVE_UNAVAILABLE,
                 status.getNode(),
                 "cannot use the archive, so old reads wait and its disk fills: " + error,
-                "check the store, the network to it, and the credentials"));
+                "check the store, the network to it or its mount, and the credentials"));
   }
 
   private static Optional<Finding> lags(String group, ArchiveStatus archive) {
@@ -115,17 +167,43 @@ public final class ArchiveExamination {
             "check the store and the leader's log, and watch the free disk space"));
   }
 
-  private static Optional<Finding> inherited(String group, ArchiveStatus archive) {
+  private static Optional<Finding> inherited(GroupState group, ArchiveStatus archive) {
     if (archive.getInheritedObjects() == 0) {
       return Optional.empty();
     }
+    String name = group.route().getBrokerGroup();
+    String found =
+        "has yet to copy %d objects of the cluster from which it was restored"
+            .formatted(archive.getInheritedObjects());
+    String action = "keep that cluster's objects until the leader has copied them";
+    if (archive.getInheritedUntilMillis() == 0) {
+      return Optional.of(
+          Finding.note(
+              Kind.ARCHIVE_INHERITED,
+              name,
+              found
+                  + ". If that cluster runs, it keeps those that it does not need only for its archive.grace",
+              action));
+    }
+    Instant until =
+        Instant.ofEpochMilli(archive.getInheritedUntilMillis()).truncatedTo(ChronoUnit.SECONDS);
+    long nowMillis = statuses(group).mapToLong(ReplicaStatus::getClockMillis).max().orElseThrow();
+    Duration left =
+        Duration.between(Instant.ofEpochMilli(nowMillis), until).truncatedTo(ChronoUnit.MINUTES);
+    String kept =
+        "%s. The backup was made to keep them until %s, %s"
+            .formatted(
+                found,
+                until,
+                left.isPositive() ? "which leaves " + Durations.text(left) : "and no time is left");
     return Optional.of(
-        Finding.note(
-            Kind.ARCHIVE_INHERITED,
-            group,
-            "still reads %d objects of the cluster from which it was restored"
-                .formatted(archive.getInheritedObjects()),
-            "keep that cluster's objects until the leader has copied them"));
+        left.compareTo(LEAST_INHERITED_TIME) < 0
+            ? Finding.warning(
+                Kind.ARCHIVE_INHERITED,
+                name,
+                kept,
+                "if that cluster still runs, give the backup a later date there, or stop it")
+            : Finding.note(Kind.ARCHIVE_INHERITED, name, kept, action));
   }
 
   private static Stream<ReplicaStatus> statuses(GroupState group) {

@@ -104,6 +104,7 @@ public record Finding(Severity severity, Kind kind, String subject, String found
     ARCHIVE_UNAVAILABLE,
     ARCHIVE_URL_DIFFERS,
     ARCHIVE_LAGS,
+    ARCHIVE_CONTESTED,
     ARCHIVE_INHERITED
   }
 

@@ -29,6 +29,7 @@ import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Subscription;
 import io.keelmq.rocketmq.v2.TelemetryCommand;
 import io.keelmq.v1.AdminGrpc;
+import io.keelmq.v1.ArchiveGrpc;
 import io.keelmq.v1.BatchSendsGrpc;
 import io.keelmq.v1.BrokerTrafficGrpc;
 import io.keelmq.v1.CatalogueGrpc;
@@ -284,6 +285,9 @@ public final class AccessRules {
         SUPER_CHANGE,
         AdminGrpc.getChangeAccessMethod(),
         AdminGrpc.getCopySnapshotMethod(),
+        ArchiveGrpc.getKeepBackupMethod(),
+        ArchiveGrpc.getClaimArchiveMethod(),
+        ArchiveGrpc.getGiveUpMessagesMethod(),
         AdminGrpc.getPrepareReplicaMethod(),
         AdminGrpc.getStartReplicaMethod(),
         AdminGrpc.getRebuildReplicaMethod(),
