@@ -5,9 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
+import org.rocksdb.ChecksumType;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
+import org.rocksdb.DataBlockIndexType;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
@@ -54,6 +56,9 @@ final class RocksOptions implements AutoCloseable {
   private static final int SLOWING_FILES = 20;
 
   static final int MOST_NEW_FILES = SLOWING_FILES - 1;
+
+  /** Releases 1.0.0 and 1.1.0 write this version of RocksDB's table files. */
+  private static final int TABLE_FORMAT = 7;
 
   private static final int BLOOM_BITS_PER_KEY = 10;
 
@@ -104,10 +109,9 @@ final class RocksOptions implements AutoCloseable {
 
   ColumnFamilyOptions table(Table table) {
     var blocks =
-        new BlockBasedTableConfig()
+        releasedFormat()
             .setBlockCache(memory.cache())
             .setBlockSize(8L << 10)
-            .setIndexType(IndexType.kTwoLevelIndexSearch)
             .setMetadataBlockSize(PARTITION_BYTES)
             .setPinTopLevelIndexAndFilter(true)
             .setCacheIndexAndFilterBlocks(true)
@@ -126,6 +130,20 @@ final class RocksOptions implements AutoCloseable {
     return family(deletions)
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
         .setTableFormatConfig(blocks);
+  }
+
+  /**
+   * A broker of the last release must be able to read our snapshots, and our folder after a
+   * downgrade. A new RocksDB may have other defaults, so no default decides the layout of a file. A
+   * change of this layout, or of the compression, has to wait for a feature level.
+   */
+  private static BlockBasedTableConfig releasedFormat() {
+    return new BlockBasedTableConfig()
+        .setFormatVersion(TABLE_FORMAT)
+        .setChecksumType(ChecksumType.kXXH3)
+        .setIndexType(IndexType.kTwoLevelIndexSearch)
+        .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinarySearch)
+        .setSeparateKeyValueInDataBlock(false);
   }
 
   /** RocksDB requires a family named "default". It contains the store's own format row. */
