@@ -37,9 +37,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Goal: a cluster with users, with or without TLS between its servers, is upgraded from the newest
- * release while it serves, and then closes its Raft ports. Method: real processes are replaced one
- * at a time. Messages are sent in between, and a Raft client without the secret asks the ports.
+ * Goal: a cluster with users, with or without TLS between its servers, is upgraded from release
+ * 1.0.0 while it serves, and then closes its Raft ports, which that release leaves open. Method:
+ * real processes are replaced one at a time. Messages are sent in between, and a Raft client
+ * without the secret asks the ports.
  */
 @Tag("chaos")
 @Tag("system")
@@ -58,7 +59,7 @@ class UpgradeWithUsersTest {
     // The servers connect with TLS, and still accept this test's plaintext.
     settings.putAll(Map.of("tls.members", "use", "tls.clients", "accept"));
     settings.keySet().removeIf(key -> !tls && key.startsWith("tls."));
-    Distribution released = Distribution.at(CachedTool.folder("release"));
+    Distribution released = Distribution.at(CachedTool.folder("release-d6be5fea"));
     RaftProperties.ensure();
     try (var scratch =
         ScratchCluster.create(options ->
