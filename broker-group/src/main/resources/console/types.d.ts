@@ -310,7 +310,9 @@ interface Answers {
     read: number;
     ruledOut: number;
     remaining?: number;
+    unsearched: Unsearched[];
   };
+  "unsearched-notes": { unsearched: Unsearched[]; notes: string[] };
   explain: {
     events: {
       kind: string;
@@ -330,11 +332,18 @@ interface Answers {
     messages: { found: Found; explanation: Answers["explain"] }[];
     notes: string[];
     unreachableGroups: string[];
+    complete: boolean;
   };
   access: { users: AccessUser[]; quotas: { subject: string }[] };
   quotas: { rows: QuotaUse[]; silent: string[] };
   definitions: { lines: string[]; warnings: string[] };
   "preview-definitions": { changes: Fields[]; conflicts: Fields[]; skipped: Fields[]; unchanged: number; mark: string };
+}
+
+interface Unsearched {
+  topic: string;
+  messages: number;
+  cause: string;
 }
 
 interface AccessUser {

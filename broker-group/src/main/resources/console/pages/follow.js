@@ -63,7 +63,9 @@ export function follow({ key = "", topic = "" }) {
 /** @param {Answers["follow"]} trail */
 const results = (trail) => [
   missingGroups(trail),
-  trail.messages.length ? trail.messages.map(story) : html`<p class="empty">No message with this key is known.</p>`,
+  trail.messages.length
+    ? trail.messages.map(story)
+    : html`<p class="empty">No message with this key is known${trail.complete ? "" : " in what was searched"}.</p>`,
   trail.notes.map((note) => html`<p class="quiet">${sentence(note)}</p>`),
   hiddenNote(),
 ];

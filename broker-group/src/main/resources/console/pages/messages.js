@@ -38,6 +38,9 @@ const END_MILLIS = Date.parse("2200-01-01");
 /** Each takes up to a second. Then the operator decides whether to go on. */
 const CALLS_PER_SEARCH = 10;
 
+/** @type {Answers["unsearched-notes"]} */
+const NOTHING_SKIPPED = { unsearched: [], notes: [] };
+
 /** @type {Page} */
 export function messages(params) {
   let typed = "";
@@ -78,6 +81,8 @@ export function messages(params) {
   let note = "";
   let hasPending = false;
   let continued = false;
+  /** The archived messages that this search or page has skipped. @type {Answers["unsearched-notes"]} */
+  let skipped = NOTHING_SKIPPED;
 
   /** It is read again at each refresh, because its messages leave by themselves. */
   const isFirstPendingPage = () => Boolean(params.pending && last) && !continued;
@@ -90,7 +95,7 @@ export function messages(params) {
       const { position } = await ask("find", {
         search: { topic, queue: params.queue?.trim() || undefined, fromMillis: END_MILLIS, toMillis: END_MILLIS },
       });
-      [tailing, rows, searched] = [{ position, baseline }, [], 0];
+      [tailing, rows, searched, skipped] = [{ position, baseline }, [], 0, NOTHING_SKIPPED];
     }
     for (let calls = 0; calls < CALLS_PER_SEARCH && tailing; calls++) {
       const from = tailing;
@@ -123,8 +128,14 @@ export function messages(params) {
     let position = browses ? pages.at(-1) : isAgain ? request.position : (last?.position ?? request.position);
     let shown = isAgain ? [] : rows;
     if (isAgain) searched = 0;
+    if (isAgain || !last) skipped = NOTHING_SKIPPED;
     for (let calls = 0, found = 0; calls < CALLS_PER_SEARCH && found < PAGE; calls++) {
-      last = await ask("find", { search: { ...request, ...(tail && { toMillis: 0 }), position, max: PAGE - found } });
+      const page = await ask("find", {
+        search: { ...request, ...(tail && { toMillis: 0 }), position, max: PAGE - found, archiveLimits: {} },
+      });
+      if (page.unsearched.length)
+        skipped = await ask("unsearched-notes", { found: { unsearched: [...skipped.unsearched, ...page.unsearched] } });
+      last = page;
       rows = shown = [...shown, ...last.messages].slice(-MAX_SHOWN);
       baseline = before;
       position = last.position;
@@ -177,7 +188,7 @@ export function messages(params) {
     key: ({ queue, offset }) => `queue ${queue}, offset ${offset}`,
     actions: (selected) => verbs.map((verb) => onLetters(verb, selected, baseline)),
   };
-  const hasAll = () => Boolean(last?.complete) && !pages.length && rows.length < MAX_SHOWN;
+  const hasAll = () => Boolean(last?.complete) && !skipped.notes.length && !pages.length && rows.length < MAX_SHOWN;
   const results = () =>
     card(
       "",
@@ -190,13 +201,16 @@ export function messages(params) {
         )}
         ${verbs.map((verb) => onAllLetters(verb, params.topic))}
       </div>`,
+      alert(skipped.notes.join(" ")),
       hint(note),
       hint(only(tail && session.paused, PAUSED)),
       hint(only(selection("messages").filter, FILTER)),
       table(
         "messages",
         tail && !browses ? rows.toReversed() : rows,
-        tail && !browses ? "No match has been stored since the live tail began." : "No message was found.",
+        tail && !browses
+          ? "No match has been stored since the live tail began."
+          : `No message was found${skipped.notes.length ? " in what was searched" : ""}.`,
         columns(),
         verbs.length ? checking : undefined,
       ),
@@ -255,7 +269,7 @@ const hint = (text) => only(text, html`<p class="quiet">${text}</p>`);
 
 /** False if the user may not see pending messages. @param {Answers["search"]} request */
 const findsPending = (request) =>
-  ask("find", { search: { ...request, pending: true, position: undefined, max: 1 } }).then(
+  ask("find", { search: { ...request, pending: true, position: undefined, max: 1, archiveLimits: {} } }).then(
     ({ messages }) => messages.length > 0,
     () => false,
   );

@@ -199,7 +199,7 @@ class ArchitectureTest {
           broker.operate.remoting       broker.serve.remoting.members broker.serve.remoting.message
           broker.operate.remoting       broker.serve.rpc broker.state.model client common remoting
           broker.operate.remoting       rocketmq route server v1
-          broker.operate.rocketmq       broker.serve.api broker.serve.rocketmq
+          broker.operate.rocketmq       broker.serve.api broker.serve.read broker.serve.rocketmq
           broker.operate.rocketmq       broker.serve.rocketmq.wire broker.serve.rpc client common
           broker.operate.rocketmq       rocketmq rocketmq.v2 route server v1
 

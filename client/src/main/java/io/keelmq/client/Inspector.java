@@ -1,5 +1,6 @@
 package io.keelmq.client;
 
+import io.keelmq.common.UnsearchedRanges;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.Explanation;
@@ -35,6 +36,8 @@ public interface Inspector {
 
   /**
    * Searches for about a second. Unless the answer is complete, its position continues the search.
+   * With {@code archive_limits}, it skips archived messages that it cannot get, and lists them in
+   * {@code unsearched}. Without, it fails at them.
    */
   FindMessagesResponse find(FindMessagesRequest request);
 
@@ -45,7 +48,8 @@ public interface Inspector {
    * pending, and those that were replaced, cancelled or rolled back while the history lasts.
    *
    * @param search with either a key or a message id. Without a topic, all topics are searched. The
-   *     search ends when it has {@code max} messages, by default 100
+   *     search ends when it has {@code max} messages, by default 100. It skips the archived
+   *     messages that it cannot get within its {@code archive_limits}, and lists them
    * @param proceed asked between the calls. If it says no, the result is not complete
    */
   default Trail follow(FindMessagesRequest search, BooleanSupplier proceed) {
@@ -90,6 +94,11 @@ public interface Inspector {
       all =
           all.toBuilder()
               .mergeFrom(more)
+              .setPosition(more.getPosition())
+              .clearUnsearched()
+              .addAllUnsearched(
+                  UnsearchedRanges.joined(all.getUnsearchedList(), more.getUnsearchedList()))
+              .setTrimmed(all.getTrimmed() + more.getTrimmed())
               .setRead(all.getRead() + more.getRead())
               .setRuledOut(all.getRuledOut() + more.getRuledOut())
               .build();

@@ -4,7 +4,9 @@ import io.keelmq.client.KeelException;
 import io.keelmq.client.RequestRejected;
 import io.keelmq.client.Unavailable;
 import io.keelmq.common.ResourceNames;
+import io.keelmq.common.UnsearchedRanges;
 import io.keelmq.v1.Activity;
+import io.keelmq.v1.ArchiveTimes;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.Explanation;
 import io.keelmq.v1.FindEndedRequest;
@@ -16,6 +18,7 @@ import io.keelmq.v1.InspectGrpc;
 import io.keelmq.v1.MessageSource;
 import io.keelmq.v1.TopicActivity;
 import io.keelmq.v1.Trail;
+import io.keelmq.v1.Unsearched;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -44,6 +47,11 @@ final class MessageTrails {
   private final List<FoundMessage> found = new ArrayList<>();
   private final Set<String> notes = new LinkedHashSet<>();
   private final Set<String> unreachable = new LinkedHashSet<>();
+  private final List<Unsearched> unsearched = new ArrayList<>();
+
+  /** It passes from topic to topic, so that a store that hangs costs its time only once. */
+  private ArchiveTimes archiveSpent = ArchiveTimes.getDefaultInstance();
+
   private boolean complete = true;
 
   MessageTrails(
@@ -78,9 +86,11 @@ final class MessageTrails {
       trail.addMessagesBuilder().setFound(message).setExplanation(explain(message));
     }
     return trail
+        .addAllNotes(UnsearchedRanges.notes(unsearched))
         .addAllNotes(notes)
+        .addAllUnsearched(unsearched)
         .addAllUnreachableGroups(unreachable)
-        .setComplete(complete && unreachable.isEmpty())
+        .setComplete(complete && unreachable.isEmpty() && unsearched.isEmpty())
         .build();
   }
 
@@ -113,7 +123,11 @@ final class MessageTrails {
       if (!request.getTopic().isEmpty()) {
         throw e;
       }
-      failed("The messages of topic " + topic, e);
+      if (e instanceof Unavailable) {
+        unsearched.add(Unsearched.newBuilder().setTopic(topic).setCause(e.getMessage()).build());
+      } else {
+        failed("The messages of topic " + topic, e);
+      }
     }
   }
 
@@ -129,9 +143,13 @@ final class MessageTrails {
                 .setPending(pending)
                 .setMax(max - found.size())
                 .setMaxBodyBytes(0)
+                .setArchiveLimits(request.getArchiveLimits())
+                .setPosition(request.getPosition().toBuilder().setArchiveSpent(archiveSpent))
                 .build(),
             soFar -> proceed.getAsBoolean() && (!isLimited || soFar.getRead() < MAX_PENDING_READ));
     all.getMessagesList().forEach(this::add);
+    unsearched.addAll(all.getUnsearchedList());
+    archiveSpent = all.getPosition().getArchiveSpent();
     if (!all.getComplete()) {
       lacks(
           "Not all %smessages of topic %s were searched."

@@ -10,6 +10,7 @@ import io.keelmq.common.Activities;
 import io.keelmq.common.ResourceNames;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.ActivityPosition;
+import io.keelmq.v1.ArchiveTimes;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.ConsumerGroupDescription;
 import io.keelmq.v1.EarlierMessages;
@@ -27,6 +28,7 @@ import io.keelmq.v1.SeekEffect;
 import io.keelmq.v1.SeekOffsetsRequest;
 import io.keelmq.v1.TopicLoss;
 import io.keelmq.v1.Trail;
+import io.keelmq.v1.Unsearched;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -172,6 +174,7 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
     }
     var all =
         FindMessagesResponse.newBuilder().setPosition(request.getPosition()).setComplete(true);
+    var spent = new ArrayList<ArchiveTimes>();
     for (int from = 0; from < groups.size(); from += SEARCHES_AT_ONCE) {
       if (request.getPending() && all.build().getSerializedSize() > MAX_FOUND_BYTES) {
         return all.setComplete(false).build();
@@ -184,18 +187,34 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
                   Calls.Repeat.QUERY,
                   group -> request)
               .values()) {
+        if (part.getPosition().hasArchiveSpent()) {
+          spent.add(part.getPosition().getArchiveSpent());
+        }
         all.addAllMessages(part.getMessagesList())
+            .addAllUnsearched(part.getUnsearchedList())
             .setRemaining(all.getRemaining() + part.getRemaining())
             .mergePosition(part.getPosition())
             .setComplete(all.getComplete() && part.getComplete())
+            .setTrimmed(all.getTrimmed() + part.getTrimmed())
             .setRead(all.getRead() + part.getRead())
             .setRuledOut(all.getRuledOut() + part.getRuledOut());
       }
       if (!request.getPending()) {
         limit(all, request);
       }
+      spent.stream()
+          .reduce(SpreadInspector::longer)
+          .ifPresent(times -> all.getPositionBuilder().setArchiveSpent(times));
     }
     return all.build();
+  }
+
+  /** The broker groups wait at the same time, and for the same store. */
+  private static ArchiveTimes longer(ArchiveTimes one, ArchiveTimes other) {
+    return ArchiveTimes.newBuilder()
+        .setSilentMillis(Math.max(one.getSilentMillis(), other.getSilentMillis()))
+        .setTotalMillis(Math.max(one.getTotalMillis(), other.getTotalMillis()))
+        .build();
   }
 
   /** Keeps the first messages, and moves the position back to the others. */
@@ -225,6 +244,17 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
         all.setRemaining(all.getRemaining() + Math.abs(next - reached));
       }
     }
+    // The next call meets the ranges beyond the position again.
+    List<Unsearched> passed =
+        all.getUnsearchedList().stream()
+            .filter(range -> {
+              long reached = all.getPosition().getOffsetsOrThrow(range.getQueue());
+              return request.getBackward()
+                  ? range.getFromOffset() >= reached
+                  : range.getToOffset() <= reached;
+            })
+            .toList();
+    all.clearUnsearched().addAllUnsearched(passed);
   }
 
   @Override
@@ -280,6 +310,7 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
         FindMessagesRequest.newBuilder()
             .setTopic(ResourceNames.DEAD_LETTERS + standing.getConsumerGroup())
             .setMessageId(id)
+            .setArchiveLimits(ArchiveTimes.getDefaultInstance())
             .setMaxBodyBytes(0);
     try {
       return find(letters.build()).getMessagesList().stream()

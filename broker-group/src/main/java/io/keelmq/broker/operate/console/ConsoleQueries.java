@@ -69,6 +69,7 @@ record ConsoleQueries(
         Map.entry(
             "explain",
             given -> inspector().explain(given.read("found", FoundMessage.newBuilder()).build())),
+        Map.entry("unsearched-notes", MessageCalls::unsearchedNotes),
         Map.entry("follow", new MessageCalls(client, wall)::follow),
         Map.entry("definitions", given -> new DefinitionCalls(client).export()),
         Map.entry("preview-definitions", new DefinitionCalls(client)::preview),

@@ -7,13 +7,18 @@ import io.keelmq.client.MessagePlace;
 import io.keelmq.client.Receipt;
 import io.keelmq.common.Quantities;
 import io.keelmq.common.TimerProperties;
+import io.keelmq.common.UnsearchedRanges;
+import io.keelmq.v1.ArchiveTimes;
 import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
 import io.keelmq.v1.Trail;
+import io.keelmq.v1.Unsearched;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -51,12 +56,22 @@ record MessageCalls(Supplier<KeelClient> client, InstantSource wall) {
     return search.build();
   }
 
+  /** Joins the ranges that a page has collected, and describes them as the command line does. */
+  static Map<String, Object> unsearchedNotes(Arguments given) {
+    List<Unsearched> ranges =
+        given.read("found", FindMessagesResponse.newBuilder()).getUnsearchedList();
+    return Map.of(
+        "unsearched", UnsearchedRanges.joined(ranges, List.of()),
+        "notes", UnsearchedRanges.notes(ranges));
+  }
+
   Trail follow(Arguments given) {
     long endMillis = wall.millis() + FOLLOW_MILLIS;
     var search =
         FindMessagesRequest.newBuilder()
             .setTopic(given.text("topic").strip())
-            .setKey(given.text("key").strip());
+            .setKey(given.text("key").strip())
+            .setArchiveLimits(ArchiveTimes.newBuilder().setTotalMillis(FOLLOW_MILLIS / 2));
     return client.get().inspector().follow(search.build(), () -> wall.millis() < endMillis);
   }
 

@@ -78,11 +78,15 @@ final class KeyIndex {
     this.files = files;
   }
 
-  /** False if no message of a complete block has this key or id. Builds a missing filter. */
-  boolean mayContain(QueueId queue, long block, ByteBuffer name, RunRecords records) {
+  /**
+   * False if no message of a complete block has this key or id.
+   *
+   * @param builder reads the block if its filter is missing
+   */
+  boolean mayContain(QueueId queue, long block, ByteBuffer name, Optional<RunRecords> builder) {
     Optional<BitSet> filter;
     try {
-      filter = filter(queue, block, MAX_BYTES_IN_SEARCH, records);
+      filter = filter(queue, block, MAX_BYTES_IN_SEARCH, builder);
     } catch (RunRecords.NotReadable e) {
       // The search reads the block in steps.
       return true;
@@ -112,7 +116,8 @@ final class KeyIndex {
       if (block.isPresent()) {
         round.add(queue);
         if (!isArchived(state, queue, block.getAsLong())) {
-          filter(queue, block.getAsLong(), Long.MAX_VALUE, new RunRecords(replica.log()));
+          var records = new RunRecords(replica.log());
+          filter(queue, block.getAsLong(), Long.MAX_VALUE, Optional.of(records));
         }
         reached(queue, block.getAsLong() + 1);
       }
@@ -120,10 +125,21 @@ final class KeyIndex {
     return !topics.isEmpty() || !round.isEmpty();
   }
 
-  /** A new replica must not download the whole archive, so only a search indexes such a block. */
+  /**
+   * A new replica must not download the whole archive, and the later blocks must not wait for the
+   * store. So only a search indexes a block with an archived run, which need not be its first.
+   */
   private boolean isArchived(StateView state, QueueId queue, long block) {
-    return state.runs(queue.topicId(), queue.queue(), block * BLOCK_MESSAGES, 1).stream()
+    return runsOf(state, queue, block).stream()
         .anyMatch(run -> replica.log().isArchived(run.logIndex()));
+  }
+
+  private static List<StoredRun> runsOf(StateView state, QueueId queue, long block) {
+    return RecordSource.runs(
+        state,
+        queue.topicId(),
+        queue.queue(),
+        OffsetSet.range(block * BLOCK_MESSAGES, BLOCK_MESSAGES));
   }
 
   private void findChangedTopics(StateView state) {
@@ -185,25 +201,21 @@ final class KeyIndex {
     }
   }
 
-  /** Empty if it is missing, and the block has more than {@code maxBytes}. */
-  private Optional<BitSet> filter(QueueId queue, long block, long maxBytes, RunRecords records)
+  /** Empty if it is missing, and there is no builder or the block exceeds {@code maxBytes}. */
+  private Optional<BitSet> filter(
+      QueueId queue, long block, long maxBytes, Optional<RunRecords> builder)
       throws RunRecords.NotReadable {
     String file = queue.fileName() + "-" + block / BLOCKS_PER_FILE;
     long position = block % BLOCKS_PER_FILE * (BlockFolder.HEADER_BYTES + FILTER_BITS / 8);
     Optional<byte[]> stored = files.read(file, position);
-    if (stored.isPresent()) {
+    if (stored.isPresent() || builder.isEmpty()) {
       return stored.map(BitSet::valueOf);
     }
-    List<StoredRun> runs =
-        RecordSource.runs(
-            replica.state(),
-            queue.topicId(),
-            queue.queue(),
-            OffsetSet.range(block * BLOCK_MESSAGES, BLOCK_MESSAGES));
+    List<StoredRun> runs = runsOf(replica.state(), queue, block);
     if (runs.stream().mapToLong(StoredRun::bytes).sum() > maxBytes) {
       return Optional.empty();
     }
-    BitSet filter = build(runs, block * BLOCK_MESSAGES, records);
+    BitSet filter = build(runs, block * BLOCK_MESSAGES, builder.get());
     files.write(file, position, Arrays.copyOf(filter.toByteArray(), FILTER_BITS / 8));
     return Optional.of(filter);
   }

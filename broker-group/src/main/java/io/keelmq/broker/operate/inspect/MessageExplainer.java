@@ -76,7 +76,8 @@ final class MessageExplainer {
   private final long messageGroupHash;
   private final Map<String, ListConsumersResponse> members;
 
-  MessageExplainer(Replica replica, DeliveryPlanners planners, ExplainMessageRequest request)
+  MessageExplainer(
+      Replica replica, RunRecords records, DeliveryPlanners planners, ExplainMessageRequest request)
       throws ReadStarts.InvalidRequest, RunRecords.NotReadable {
     this.state = replica.state();
     this.planners = planners;
@@ -95,7 +96,6 @@ final class MessageExplainer {
                     Code.OFFSET_OUT_OF_RANGE,
                     "queue %d has no message at offset %d: it is not stored yet, or it was deleted"
                         .formatted(queue, offset)));
-    var records = new RunRecords(replica.log());
     records.seek(run, offset);
     this.record = records.next();
     this.members = request.getMembersMap();
@@ -105,7 +105,7 @@ final class MessageExplainer {
 
   /** Explains the oldest message of a queue that a message of a later queue waits for, if any. */
   static Explanation awaited(
-      Replica replica, DeliveryPlanners planners, ExplainMessageRequest request)
+      Replica replica, RunRecords records, DeliveryPlanners planners, ExplainMessageRequest request)
       throws ReadStarts.InvalidRequest, RunRecords.NotReadable {
     StateView state = replica.state();
     Topic topic = ReadStarts.topic(state, request.getTopic());
@@ -114,7 +114,8 @@ final class MessageExplainer {
         group.isEmpty()
             ? OptionalLong.empty()
             : oldestOpen(
-                replica,
+                state,
+                records,
                 new Subscription(topic.id(), group.get().id(), request.getQueue()),
                 request.getAwaited().getMessageGroupHash());
     if (offset.isEmpty()) {
@@ -122,7 +123,7 @@ final class MessageExplainer {
     }
     var explainer =
         new MessageExplainer(
-            replica, planners, request.toBuilder().setOffset(offset.getAsLong()).build());
+            replica, records, planners, request.toBuilder().setOffset(offset.getAsLong()).build());
     return Explanation.newBuilder()
         .setAwaitedOffset(offset.getAsLong())
         .addStandings(
@@ -133,9 +134,9 @@ final class MessageExplainer {
   }
 
   /** The oldest retained message of a message group that is not settled; with no hash, of any. */
-  private static OptionalLong oldestOpen(Replica replica, Subscription at, long hash)
+  private static OptionalLong oldestOpen(
+      StateView state, RunRecords records, Subscription at, long hash)
       throws RunRecords.NotReadable {
-    StateView state = replica.state();
     StateRecords.QueueBounds bounds = state.bounds(at.topicId(), at.queue());
     Optional<StateRecords.Cursor> cursor = state.cursor(at.groupId(), at.topicId(), at.queue());
     if (cursor.isEmpty()) {
@@ -161,7 +162,6 @@ final class MessageExplainer {
     // No batch has a message that is not delivered yet, so only its record names its message group.
     long next = Math.max(bounds.firstOffset(), cursor.get().nextOffset());
     long end = next + MAX_UNDELIVERED;
-    var records = new RunRecords(replica.log());
     for (StoredRun run : state.runs(at.topicId(), at.queue(), next, MAX_UNDELIVERED)) {
       next = Math.max(next, run.firstOffset());
       if (next < end) {

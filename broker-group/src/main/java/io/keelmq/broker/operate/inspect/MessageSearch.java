@@ -19,12 +19,14 @@ import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Topic;
+import io.keelmq.common.UnsearchedRanges;
 import io.keelmq.v1.Code;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.HeldMessage;
 import io.keelmq.v1.Message;
+import io.keelmq.v1.Unsearched;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -36,6 +38,7 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * One FindMessages call. It merges the queues by the time of their runs, until it has enough or its
@@ -54,6 +57,12 @@ final class MessageSearch {
 
   private static final int PENDING_PAGE = 100;
 
+  /** An answer ends with so many ranges of skipped messages. */
+  private static final int MAX_UNSEARCHED = 256;
+
+  private static final int SKIPPED_RUNS_PER_STEP = 256;
+  private static final long MAX_ARCHIVE_MILLIS = Duration.ofDays(365).toMillis();
+
   /** The run of a queue that is to be searched next. */
   private record Next(int queue, StoredRun run) {}
 
@@ -70,12 +79,17 @@ final class MessageSearch {
   private final SearchTerms terms;
   private final int max;
 
+  private final ArchivePatience patience;
   private final RunRecords records;
   private final Map<Integer, Long> offsets = new TreeMap<>();
   private final Map<Integer, Long> ends = new HashMap<>();
   private final Map<Integer, OffsetSet> finished = new HashMap<>();
   private final Map<Integer, Long> matchingBlocks = new HashMap<>();
   private final FindMessagesResponse.Builder answer = FindMessagesResponse.newBuilder();
+
+  /** By queue: the place of its latest range in the answer's {@code unsearched}. */
+  private final Map<Integer, Integer> lastUnsearched = new HashMap<>();
+
   private int answerBytes;
 
   MessageSearch(
@@ -94,7 +108,10 @@ final class MessageSearch {
     this.terms = new SearchTerms(request);
     this.max = request.getMax() == 0 ? DEFAULT_MAX : request.getMax();
     this.index = terms.name().hasRemaining() && !request.getBackward() ? index : Optional.empty();
-    this.records = new RunRecords(context.replica().log(), this::waitsForArchive);
+    this.patience = new ArchivePatience(context, request, isLate);
+    this.records =
+        new RunRecords(
+            context.replica().log(), millis -> ArchivePatience.waits(context, isLate, millis));
   }
 
   static Optional<RpcError> check(FindMessagesRequest request) {
@@ -115,6 +132,11 @@ final class MessageSearch {
       return RpcError.badArgument(
           "the text of a search has at most " + SearchTerms.MAX_TEXT_BYTES + " bytes");
     }
+    if (Stream.of(request.getArchiveLimits(), request.getPosition().getArchiveSpent())
+        .flatMap(times -> Stream.of(times.getSilentMillis(), times.getTotalMillis()))
+        .anyMatch(millis -> millis < 0 || millis > MAX_ARCHIVE_MILLIS)) {
+      return RpcError.badArgument("expected archive_limits and archive_spent from 0 to a year");
+    }
     return RequestChecks.topic(request.getTopic()).or(() -> TagFilter.check(request.getTags()));
   }
 
@@ -125,32 +147,28 @@ final class MessageSearch {
     }
     answer.setIgnoredCase(request.getIgnoreCase());
     if (request.getPending()) {
-      return answer.setComplete(searchPending()).setRemaining(0).build();
+      answer.setComplete(searchPending());
+      return result(0);
     }
     topic.readableQueues().stream().filter(this::isWanted).forEach(this::bound);
     try {
       answer.setComplete(request.getBackward() ? searchBackward() : searchForward());
     } catch (RunRecords.NotReadable e) {
       // The next call continues at that message.
-      if (answer.getRead() + answer.getRuledOut() == 0) {
+      if (answer.getRead() + answer.getRuledOut() + answer.getUnsearchedCount() == 0) {
         throw e;
       }
     }
     answer.getPositionBuilder().putAllOffsets(request.getBackward() ? ends : offsets);
-    return answer
-        .setRemaining(
-            ends.keySet().stream()
-                .mapToLong(queue -> Math.max(0, ends.get(queue) - offsets.get(queue)))
-                .sum())
-        .build();
+    return result(
+        ends.keySet().stream()
+            .mapToLong(queue -> Math.max(0, ends.get(queue) - offsets.get(queue)))
+            .sum());
   }
 
-  private boolean waitsForArchive(long millis) {
-    if (isLate.getAsBoolean()) {
-      return false;
-    }
-    context.port().scheduler().sleep(Duration.ofMillis(millis));
-    return true;
+  private FindMessagesResponse result(long remaining) {
+    patience.spent().ifPresent(spent -> answer.getPositionBuilder().setArchiveSpent(spent));
+    return answer.setRemaining(remaining).build();
   }
 
   private boolean searchForward() throws RunRecords.NotReadable {
@@ -166,8 +184,16 @@ final class MessageSearch {
         !queues.isEmpty() && !isFull() && (first || !isLate.getAsBoolean());
         first = false) {
       Next next = queues.remove();
-      if (!skipsBlock(next.queue())) {
-        search(next);
+      if (patience.givenUp(next.run()).isEmpty()) {
+        patience.attempt(
+            next.run(),
+            () -> {
+              if (!skipsBlock(next.queue(), Optional.of(records))) {
+                search(next);
+              }
+            });
+      } else if (!skipsBlock(next.queue(), Optional.empty())) {
+        skipForward(next.queue());
       }
       next(next.queue()).ifPresent(queues::add);
     }
@@ -184,7 +210,14 @@ final class MessageSearch {
         !queues.isEmpty() && !isFull() && (first || !isLate.getAsBoolean());
         first = false) {
       Next next = queues.remove();
-      searchBackward(next);
+      Optional<String> cause = patience.givenUp(next.run());
+      if (cause.isPresent()) {
+        long from = Math.max(offsets.get(next.queue()), next.run().firstOffset());
+        skip(next, from, ends.get(next.queue()), cause.get());
+        ends.put(next.queue(), from);
+      } else {
+        patience.attempt(next.run(), () -> searchBackward(next));
+      }
       previous(next.queue()).ifPresent(queues::add);
     }
     return queues.isEmpty();
@@ -251,7 +284,10 @@ final class MessageSearch {
     if (request.getBackward()) {
       end = Math.min(end, request.getPosition().getOffsetsOrDefault(queue, end));
     } else {
-      first = Math.max(first, request.getPosition().getOffsetsOrDefault(queue, 0));
+      long reached = request.getPosition().getOffsetsOrDefault(queue, first);
+      long deleted = Math.min(bounds.firstOffset(), end) - reached;
+      answer.setTrimmed(answer.getTrimmed() + Math.max(0, deleted));
+      first = Math.max(first, reached);
     }
     offsets.put(queue, first);
     ends.put(queue, end);
@@ -285,7 +321,52 @@ final class MessageSearch {
     return run.map(found -> new Next(queue, found));
   }
 
-  private boolean skipsBlock(int queue) throws RunRecords.NotReadable {
+  /** Passes the runs that are given up. It stops at the next block, which may have a filter. */
+  private void skipForward(int queue) {
+    long end = index.isPresent() ? Math.min(blockEnd(queue), ends.get(queue)) : ends.get(queue);
+    for (StoredRun run : state.runs(topic.id(), queue, offsets.get(queue), SKIPPED_RUNS_PER_STEP)) {
+      long from = Math.max(offsets.get(queue), run.firstOffset());
+      long to = Math.min(end, RecordSource.endOf(run));
+      Optional<String> cause = patience.givenUp(run);
+      if (from >= to || cause.isEmpty() || isFull()) {
+        return;
+      }
+      skip(new Next(queue, run), from, to, cause.get());
+      offsets.put(queue, to);
+    }
+  }
+
+  private void skip(Next at, long fromOffset, long toOffset, String cause) {
+    Unsearched range =
+        Unsearched.newBuilder()
+            .setTopic(topic.name())
+            .setQueue(at.queue())
+            .setFromOffset(fromOffset)
+            .setToOffset(toOffset)
+            .setFirstMillis(at.run().timeMillis())
+            .setLastMillis(at.run().timeMillis())
+            .setMessages(request.getPending() ? at.run().count() : toOffset - fromOffset)
+            .setCause(cause)
+            .build();
+    Integer last = lastUnsearched.get(at.queue());
+    if (last != null && adjoin(answer.getUnsearched(last), range)) {
+      answer.setUnsearched(last, UnsearchedRanges.spanning(answer.getUnsearched(last), range));
+    } else {
+      lastUnsearched.put(at.queue(), answer.getUnsearchedCount());
+      answer.addUnsearched(range);
+    }
+  }
+
+  private static boolean adjoin(Unsearched one, Unsearched other) {
+    return one.getCause().equals(other.getCause())
+        && (one.getToOffset() == other.getFromOffset()
+            || one.getFromOffset() == other.getToOffset());
+  }
+
+  /**
+   * @param builder reads the block if its filter is missing
+   */
+  private boolean skipsBlock(int queue, Optional<RunRecords> builder) {
     long block = offsets.get(queue) / KeyIndex.BLOCK_MESSAGES;
     long blockEnd = blockEnd(queue);
     if (index.isEmpty()
@@ -295,7 +376,7 @@ final class MessageSearch {
     }
     if (index
         .get()
-        .mayContain(new KeyIndex.QueueId(topic.id(), queue), block, terms.name(), records)) {
+        .mayContain(new KeyIndex.QueueId(topic.id(), queue), block, terms.name(), builder)) {
       matchingBlocks.put(queue, block);
       return false;
     }
@@ -337,7 +418,9 @@ final class MessageSearch {
     Optional<StateRecords.HeldRun> timer =
         request.getKey().isEmpty() ? Optional.empty() : state.timer(topic.id(), request.getKey());
     if (timer.isPresent() && after.isEmpty()) {
-      search(timer.get());
+      if (!searchOrSkip(timer.get())) {
+        return false;
+      }
       answer.getPositionBuilder().putHeldIds(context.group(), HeldId.NONE.toString());
     }
     List<StateRecords.HeldRun> page;
@@ -347,8 +430,8 @@ final class MessageSearch {
         if (isFull() || (answer.hasPosition() && isLate.getAsBoolean())) {
           return false;
         }
-        if (timer.isEmpty() || !timer.get().id().equals(held.id())) {
-          search(held);
+        if ((timer.isEmpty() || !timer.get().id().equals(held.id())) && !searchOrSkip(held)) {
+          return false;
         }
         after = Optional.of(held.id());
         answer.getPositionBuilder().putHeldIds(context.group(), context.heldName(held.id()));
@@ -357,14 +440,29 @@ final class MessageSearch {
     return true;
   }
 
-  /** A position cannot point into a pending run, so only the limit on bytes ends one early. */
-  private void search(StateRecords.HeldRun held) throws RunRecords.NotReadable {
+  /** A pending retry can have an archived body. Returns false if the time is over before it. */
+  private boolean searchOrSkip(StateRecords.HeldRun held) throws RunRecords.NotReadable {
     long millis = held.run().timeMillis();
     if (!isWanted(held.queue())
         || millis < request.getFromMillis()
         || (request.getToMillis() != 0 && millis >= request.getToMillis())) {
-      return;
+      return true;
     }
+    do {
+      Optional<String> cause = patience.givenUp(held.run());
+      if (cause.isPresent()) {
+        skip(new Next(held.queue(), held.run()), -1, -1, cause.get());
+        return true;
+      }
+      if (patience.attempt(held.run(), () -> search(held))) {
+        return true;
+      }
+    } while (!isLate.getAsBoolean());
+    return false;
+  }
+
+  /** A position cannot point into a pending run, so only the limit on bytes ends one early. */
+  private void search(StateRecords.HeldRun held) throws RunRecords.NotReadable {
     HeldMessage.Builder pending = ReplyMapper.held(held, context.heldName(held.id()));
     records.seek(held.run(), held.run().firstOffset());
     for (int i = 0; i < held.run().count() && answerBytes < 4 * MAX_ANSWER_BYTES; i++) {
@@ -426,6 +524,8 @@ final class MessageSearch {
   }
 
   private boolean isFull() {
-    return answer.getMessagesCount() >= max || answerBytes >= MAX_ANSWER_BYTES;
+    return answer.getMessagesCount() >= max
+        || answerBytes >= MAX_ANSWER_BYTES
+        || answer.getUnsearchedCount() >= MAX_UNSEARCHED;
   }
 }

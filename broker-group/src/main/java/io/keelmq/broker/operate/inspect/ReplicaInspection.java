@@ -21,6 +21,7 @@ import io.keelmq.common.Activities;
 import io.keelmq.v1.Activity;
 import io.keelmq.v1.ActivityPosition;
 import io.keelmq.v1.Backlog;
+import io.keelmq.v1.Code;
 import io.keelmq.v1.Election;
 import io.keelmq.v1.ExplainMessageRequest;
 import io.keelmq.v1.Explanation;
@@ -456,10 +457,18 @@ final class ReplicaInspection {
   Explanation explain(ExplainMessageRequest request, BooleanSupplier isLate)
       throws ReadStarts.InvalidRequest, RunRecords.NotReadable {
     record();
+    var records =
+        new RunRecords(
+            context.replica().log(), millis -> ArchivePatience.waits(context, isLate, millis));
     if (request.hasAwaited()) {
-      return MessageExplainer.awaited(context.replica(), shared.planners(), request);
+      try {
+        return MessageExplainer.awaited(context.replica(), records, shared.planners(), request);
+      } catch (RunRecords.NotReadable e) {
+        // This only adds to the explanation of another message, which must not wait for the store.
+        throw new ReadStarts.InvalidRequest(Code.PRECONDITION_FAILED, e.getMessage());
+      }
     }
-    return new MessageExplainer(context.replica(), shared.planners(), request)
+    return new MessageExplainer(context.replica(), records, shared.planners(), request)
         .explain(history, isLate).toBuilder().addAllNotes(gapsOfHistory()).build();
   }
 

@@ -10,11 +10,13 @@ import io.keelmq.broker.serve.remoting.message.StoreHost;
 import io.keelmq.broker.serve.rpc.PortContext;
 import io.keelmq.broker.serve.rpc.StoredRecord;
 import io.keelmq.client.MessagePlace;
+import io.keelmq.common.UnsearchedRanges;
 import io.keelmq.remoting.Answer;
 import io.keelmq.remoting.RemotingException;
 import io.keelmq.remoting.Request;
 import io.keelmq.remoting.ResponseCode;
 import io.keelmq.route.QueueChains;
+import io.keelmq.v1.ArchiveTimes;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
@@ -35,7 +37,13 @@ import java.util.regex.Pattern;
 record MessageLookups(ToolCluster cluster) {
   private static final int MAX_MESSAGES = 1_000;
   private static final int MAX_ANSWER_BYTES = 8 << 20;
-  private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Tools wait 18 s for the answer to a search. */
+  private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(12);
+
+  /** The rest of the time is for the messages on the brokers' disks, which come last. */
+  private static final ArchiveTimes ARCHIVE_LIMITS =
+      ArchiveTimes.newBuilder().setTotalMillis(6_000).build();
 
   /** The digits of a host and a port, and 16 of the message's address. */
   private static final Pattern OFFSET_ID =
@@ -61,13 +69,17 @@ record MessageLookups(ToolCluster cluster) {
         break;
       }
     }
+    String unsearched = UnsearchedRanges.text(found.getUnsearchedList());
     if (writer.count() == 0) {
+      if (!unsearched.isEmpty()) {
+        return Answer.of(ResponseCode.NOT_AVAILABLE, unsearched);
+      }
       return found.getComplete()
           ? Answer.of(ResponseCode.NOT_FOUND, "no message matches")
           : Answer.of(ResponseCode.BUSY, "the search takes too long: run keelmq message query");
     }
-    // A search sees every stored message, so its index is as new as the request.
-    return Answer.OK
+    // A search sees the newest message, so its index is as new as the request.
+    return (unsearched.isEmpty() ? Answer.OK : Answer.of(ResponseCode.SUCCESS, unsearched))
         .withFields(
             Map.of(
                 "indexLastUpdateTimestamp",
@@ -97,6 +109,7 @@ record MessageLookups(ToolCluster cluster) {
     var search =
         FindMessagesRequest.newBuilder()
             .setTopic(request.topic("topic"))
+            .setArchiveLimits(ARCHIVE_LIMITS)
             .setMax(Math.max(1, Math.min(request.smallNumber("maxNum"), MAX_MESSAGES)))
             .setFromMillis(Math.max(0, request.number("beginTimestamp", 0)));
     long lastMillis = request.number("endTimestamp", Long.MAX_VALUE);

@@ -1,16 +1,12 @@
 package io.keelmq.broker.operate.remoting;
 
 import io.keelmq.broker.serve.read.ChainBounds;
-import io.keelmq.broker.serve.read.QueueReads;
+import io.keelmq.broker.serve.read.StoreTime;
 import io.keelmq.broker.serve.remoting.RemotingContext;
-import io.keelmq.broker.serve.remoting.RemotingErrors;
 import io.keelmq.broker.serve.rpc.ServerContext;
 import io.keelmq.route.QueueChain;
-import io.keelmq.v1.FetchRequest;
-import io.keelmq.v1.FetchResponse;
 import io.keelmq.v1.LocateRequest;
 import io.keelmq.v1.LocateResponse;
-import io.keelmq.v1.ReadBatch;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -43,22 +39,7 @@ final class StoreTimes {
     if (offset < 0 || group.isEmpty()) {
       return 0;
     }
-    var request =
-        FetchRequest.newBuilder()
-            .setTopic(topic)
-            .setQueue(link.queue())
-            .setOffset(offset - link.start())
-            .setMaxMessages(1)
-            .setConfirmEnd(true)
-            .build();
-    FetchResponse found =
-        ToolCluster.await(
-            RemotingErrors.<FetchResponse>future(
-                answer -> QueueReads.fetch(group.get(), request, answer)));
-    return found.getBatchesList().stream()
-        .mapToLong(ReadBatch::getStoreTimeMillis)
-        .findFirst()
-        .orElse(found.getAwaitedStoreTimeMillis());
+    return ToolCluster.await(StoreTime.at(group.get(), topic, link.queue(), offset - link.start()));
   }
 
   private Optional<ServerContext> home(String topic, int queue) {

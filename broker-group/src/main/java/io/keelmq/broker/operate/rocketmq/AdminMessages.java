@@ -2,11 +2,18 @@ package io.keelmq.broker.operate.rocketmq;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Metadata;
+import io.keelmq.broker.serve.read.QueueReads;
+import io.keelmq.broker.serve.read.StoreTime;
 import io.keelmq.broker.serve.rocketmq.SendHandler;
 import io.keelmq.broker.serve.rocketmq.wire.MessageChecks;
+import io.keelmq.broker.serve.rocketmq.wire.Statuses;
 import io.keelmq.broker.serve.rocketmq.wire.StoredMessages;
 import io.keelmq.broker.serve.rocketmq.wire.Times;
 import io.keelmq.broker.serve.rpc.RocketmqOptions;
+import io.keelmq.broker.serve.rpc.ServerContext;
+import io.keelmq.common.Observers;
+import io.keelmq.common.StatusDetails;
+import io.keelmq.common.UnsearchedRanges;
 import io.keelmq.rocketmq.Caller;
 import io.keelmq.rocketmq.Sdk;
 import io.keelmq.rocketmq.v2.AdminSendMessageRequest;
@@ -23,9 +30,13 @@ import io.keelmq.rocketmq.v2.QueryTimeSpanResponse;
 import io.keelmq.rocketmq.v2.Resource;
 import io.keelmq.rocketmq.v2.Status;
 import io.keelmq.rocketmq.v2.SystemProperties;
+import io.keelmq.v1.ArchiveTimes;
+import io.keelmq.v1.ErrorDetail;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
+import io.keelmq.v1.LocateRequest;
+import io.keelmq.v1.LocateResponse;
 import io.keelmq.v1.QueueProgress;
 import io.keelmq.v1.SearchPosition;
 import java.time.InstantSource;
@@ -33,6 +44,8 @@ import java.util.Base64;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -47,6 +60,10 @@ record AdminMessages(AdminCluster cluster, RocketmqOptions options, InstantSourc
   private static final int MAX_ANSWER_BYTES = 1 << 20;
   private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** A store that hangs leaves time for the messages on the brokers' disks, which come last. */
+  private static final ArchiveTimes ARCHIVE_LIMITS =
+      ArchiveTimes.newBuilder().setSilentMillis(3_000).build();
+
   ListMessageResponse query(ListMessageRequest request) {
     AdminCluster.refuseLiteTopic(request.getLiteTopic());
     FindMessagesRequest.Builder search = search(request);
@@ -59,6 +76,10 @@ record AdminMessages(AdminCluster cluster, RocketmqOptions options, InstantSourc
     if (request.getScrollId().isEmpty()) {
       skip(search, (request.getPageNum() - 1L) * page, deadline);
     }
+    if (request.getPageNum() <= 1 && !(search.getKey() + search.getMessageId()).isEmpty()) {
+      // A listing must have no holes, and a page's number counts all messages before it.
+      search.setArchiveLimits(ARCHIVE_LIMITS);
+    }
     FindMessagesResponse found = cluster.inspector().findAll(search.setMax(page).build(), proceed);
     if (request.getPageNum() > 0
         && request.getScrollId().isEmpty()
@@ -69,6 +90,13 @@ record AdminMessages(AdminCluster cluster, RocketmqOptions options, InstantSourc
           Code.BAD_REQUEST, "the page is too large or too slow: lower page_size, or use scroll_id");
     }
     var response = ListMessageResponse.newBuilder();
+    if (found.getUnsearchedCount() > 0) {
+      String note = UnsearchedRanges.text(found.getUnsearchedList());
+      if (found.getMessagesCount() == 0 && found.getComplete()) {
+        throw new AdminRefusal(Code.INTERNAL_SERVER_ERROR, note);
+      }
+      response.setStatus(Status.newBuilder().setCode(Code.OK).setMessage(note));
+    }
     found
         .getMessagesList()
         .forEach(each -> response.addMessages(message(each, request.getTopic())));
@@ -188,8 +216,6 @@ record AdminMessages(AdminCluster cluster, RocketmqOptions options, InstantSourc
             .describeConsumerGroup(cluster.group(request.getGroup(), request.getTopicsList()))
             .getQueuesList()) {
       if (topics.isEmpty() || topics.contains(queue.getTopic())) {
-        long newest = timeFrom(queue, queue.getEndOffset() - 1);
-        long next = timeFrom(queue, queue.getCommittedOffset());
         String group =
             cluster
                 .context()
@@ -197,6 +223,20 @@ record AdminMessages(AdminCluster cluster, RocketmqOptions options, InstantSourc
                 .topic(queue.getTopic())
                 .flatMap(layout -> layout.groupOf(queue.getQueue()))
                 .orElse("");
+        ServerContext home =
+            cluster
+                .context()
+                .groups()
+                .context(group)
+                .orElseThrow(() ->
+                    new AdminRefusal(
+                        Code.INTERNAL_SERVER_ERROR,
+                        "the broker group of queue %d is not known yet: try again"
+                            .formatted(queue.getQueue())));
+        LocateResponse ends = ends(home, queue);
+        long nextOffset = Math.max(ends.getFirstOffset(), queue.getCommittedOffset());
+        long next = await(StoreTime.at(home, queue.getTopic(), queue.getQueue(), nextOffset));
+        long newest = ends.getLastTimeMillis();
         response
             .addQueueTimeSpanListBuilder()
             .setMessageQueue(
@@ -204,7 +244,7 @@ record AdminMessages(AdminCluster cluster, RocketmqOptions options, InstantSourc
                     .setTopic(AdminCluster.resource(queue.getTopic()))
                     .setId(queue.getQueue())
                     .setBroker(Broker.newBuilder().setName(group)))
-            .setMinTimestamp(timeFrom(queue, 0))
+            .setMinTimestamp(ends.getFirstTimeMillis())
             .setMaxTimestamp(newest)
             .setConsumeTimestamp(next == 0 ? newest : next)
             .setDelayTimeMs(next == 0 ? 0 : Math.max(0, wall.millis() - next));
@@ -213,18 +253,22 @@ record AdminMessages(AdminCluster cluster, RocketmqOptions options, InstantSourc
     return response.build();
   }
 
-  /** The store time of the first retained message at or after an offset; 0 if there is none. */
-  private long timeFrom(QueueProgress queue, long offset) {
-    var search =
-        FindMessagesRequest.newBuilder()
-            .setTopic(queue.getTopic())
-            .setQueue(queue.getQueue())
-            .setMax(1)
-            .setMaxBodyBytes(0)
-            .setPosition(SearchPosition.newBuilder().putOffsets(queue.getQueue(), offset));
-    return cluster.inspector().find(search.build()).getMessagesList().stream()
-        .mapToLong(FoundMessage::getStoredMillis)
-        .findFirst()
-        .orElse(0);
+  private static LocateResponse ends(ServerContext home, QueueProgress queue) {
+    var located = new CompletableFuture<LocateResponse>();
+    QueueReads.locate(
+        home,
+        LocateRequest.newBuilder().setTopic(queue.getTopic()).setQueue(queue.getQueue()).build(),
+        Observers.completing(located));
+    return await(located);
+  }
+
+  /** A call without a leader ends by itself. */
+  private static <R> R await(CompletableFuture<R> call) {
+    try {
+      return call.join();
+    } catch (CompletionException e) {
+      ErrorDetail why = StatusDetails.fromThrowable(e.getCause());
+      throw new AdminRefusal(Statuses.code(why.getCode()), why.getMessage());
+    }
   }
 }

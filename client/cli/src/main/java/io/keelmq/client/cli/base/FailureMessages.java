@@ -69,6 +69,10 @@ public final class FailureMessages {
   }
 
   private static String advice(Code code, String what, String endpoints) {
+    if (what.contains(" cannot be read at the moment")) {
+      // The cluster runs, but the call has waited in vain for a message, mostly an archived one.
+      return "`keelmq doctor` shows the state of the archive; try again, or wait longer with --timeout";
+    }
     return switch (code) {
       // The server's message says what is missing; this adds the command.
       case TOPIC_NOT_FOUND ->

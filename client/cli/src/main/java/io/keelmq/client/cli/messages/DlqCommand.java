@@ -1,11 +1,8 @@
 package io.keelmq.client.cli.messages;
 
 import io.keelmq.client.MessagePlace;
-import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.ReadMessage;
-import io.keelmq.client.Reader;
 import io.keelmq.client.RequestRejected;
-import io.keelmq.client.StartAt;
 import io.keelmq.client.bulk.BulkRun;
 import io.keelmq.client.bulk.BulkWork;
 import io.keelmq.client.bulk.Cleaning;
@@ -21,16 +18,18 @@ import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.Output;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.Session;
+import io.keelmq.client.cli.base.SkippedMessages;
 import io.keelmq.common.DeadLetterReasons;
 import io.keelmq.common.Json;
 import io.keelmq.v1.Baseline;
 import io.keelmq.v1.Code;
+import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.FindMessagesResponse;
+import io.keelmq.v1.FoundMessage;
 import io.keelmq.v1.QueueState;
 import io.keelmq.v1.TopicDescription;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -49,8 +48,7 @@ import picocli.CommandLine.Parameters;
       DlqCommand.Resend.class
     })
 public final class DlqCommand extends ParentCommand {
-  private static final Duration POLL = Duration.ofMillis(200);
-  private static final int MAX_POLL = 256;
+  private static final int PAGE = 256;
   private static final long MAX_MESSAGES = 1_000_000;
   private static final int ERROR_COLUMNS = 40;
   private static final String PREFIX = "%DLQ%";
@@ -75,30 +73,27 @@ public final class DlqCommand extends ParentCommand {
     protected void run() {
       Limits.check("--max", max, 1, MAX_MESSAGES);
       var writer = new MessageWriter(out(), MessageWriter.Form.of(this, false));
+      var skipped = new SkippedMessages(this);
+      var search =
+          FindMessagesRequest.newBuilder()
+              .setTopic(PREFIX + group)
+              .setArchiveLimits(skipped.limits());
       try {
-        Reader.Builder reading =
-            client().reader(PREFIX + group).from(StartAt.earliest()).maxPoll(MAX_POLL);
-        List<QueueState> queues =
-            ifTopicExists(cluster(), group, () -> admin().describeTopic(PREFIX + group))
-                .map(TopicDescription::getQueuesList)
-                .orElse(List.of());
-        ifTopicExists(cluster(), group, reading::open)
-            .ifPresent(source ->
-                read(
-                    this,
-                    source,
-                    message -> {
-                      if (!isFinished(queues, message)) {
-                        writer.write(
-                            message,
-                            source(message),
-                            attempts(message),
-                            reason(message),
-                            error(message));
-                        printed++;
-                      }
-                      return printed < max;
-                    }));
+        for (boolean more = true; more && printed < max && !console().stop().requested(); ) {
+          search.setMax((int) Math.min(PAGE, max - printed));
+          FindMessagesResponse page =
+              ifTopicExists(cluster(), group, () -> inspector().find(search.build()))
+                  .orElse(FindMessagesResponse.newBuilder().setComplete(true).build());
+          for (FoundMessage found : page.getMessagesList()) {
+            ReadMessage letter = ReadMessage.of(found);
+            writer.write(letter, source(letter), attempts(letter), reason(letter), error(letter));
+            printed++;
+          }
+          skipped.add(page.getUnsearchedList());
+          search.setPosition(page.getPosition());
+          more = !page.getComplete();
+        }
+        skipped.report(printed > 0);
       } catch (Output.ReaderGone e) {
         // A reader such as `head -1` has closed the pipe, which is not an error.
       }
@@ -372,15 +367,6 @@ public final class DlqCommand extends ParentCommand {
     }
   }
 
-  private static boolean isFinished(List<QueueState> queues, ReadMessage letter) {
-    return queues.stream()
-        .filter(queue -> queue.getQueue() == letter.queue())
-        .flatMap(queue -> queue.getFinishedList().stream())
-        .anyMatch(range ->
-            letter.offset() >= range.getFirst()
-                && letter.offset() < range.getFirst() + range.getCount());
-  }
-
   /** Empty if the group has no dead letter topic yet: its first dead letter creates the topic. */
   private static <T> Optional<T> ifTopicExists(Session cluster, String group, Supplier<T> call) {
     try {
@@ -392,28 +378,6 @@ public final class DlqCommand extends ParentCommand {
       // It fails if the group is missing too.
       cluster.inspector().consumerGroup(group);
       return Optional.empty();
-    }
-  }
-
-  /**
-   * Reads a source to its end, and closes it.
-   *
-   * @param each returns false to stop reading
-   */
-  private static void read(CliCommand command, Reader source, Predicate<ReadMessage> each) {
-    try (source) {
-      while (!command.console().stop().requested()) {
-        List<ReadMessage> messages;
-        try {
-          messages = source.poll(POLL);
-        } catch (MessagesTrimmed e) {
-          // They are not dead letters any more.
-          continue;
-        }
-        if ((messages.isEmpty() && source.atEnd()) || !messages.stream().allMatch(each)) {
-          return;
-        }
-      }
     }
   }
 

@@ -6,6 +6,7 @@ import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.Converters;
 import io.keelmq.client.cli.base.ExitCodes;
 import io.keelmq.client.cli.base.MessageWriter;
+import io.keelmq.client.cli.base.SkippedMessages;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.client.cli.cluster.DoctorCommand;
 import io.keelmq.client.doctor.Examination;
@@ -44,6 +45,8 @@ final class ExplainCommand extends CliCommand {
       description = "default: search all topics")
   Optional<String> topic = Optional.empty();
 
+  private final SkippedMessages skipped = new SkippedMessages(this);
+
   @Override
   protected void run() {
     if (id.isEmpty() == key.isEmpty()) {
@@ -69,7 +72,9 @@ final class ExplainCommand extends CliCommand {
               .toList();
       DoctorCommand.lines(findings, true).forEach(out()::line);
     }
-    if (!key.isEmpty()) {
+    if (key.isEmpty()) {
+      skipped.report(true);
+    } else {
       printSummary(trail);
     }
   }
@@ -81,8 +86,10 @@ final class ExplainCommand extends CliCommand {
             .setTopic(topic.orElse(""))
             .setMessageId(id)
             .setKey(key)
+            .setArchiveLimits(skipped.limits())
             .setMax(key.isEmpty() ? 1 : 0);
     Trail trail = inspector().follow(search.build(), () -> !console().stop().requested());
+    skipped.add(trail.getUnsearchedList());
     if (trail.getMessagesCount() > 0) {
       return trail;
     }
@@ -92,6 +99,7 @@ final class ExplainCommand extends CliCommand {
           "the message may be in a broker group that does not answer: "
               + trail.getUnreachableGroupsList());
     }
+    skipped.report(false);
     throw new CliError(
         ExitCodes.NOT_FOUND,
         "MESSAGE_NOT_FOUND",
@@ -105,11 +113,12 @@ final class ExplainCommand extends CliCommand {
     if (json()) {
       out()
           .line(
-              new Json()
-                  .put("found", trail.getMessagesCount())
-                  .put("complete", trail.getComplete())
-                  .putTexts("notes", trail.getNotesList())
-                  .putTexts("unreachable_groups", trail.getUnreachableGroupsList()));
+              skipped.addTo(
+                  new Json()
+                      .put("found", trail.getMessagesCount())
+                      .put("complete", trail.getComplete())
+                      .putTexts("notes", trail.getNotesList())
+                      .putTexts("unreachable_groups", trail.getUnreachableGroupsList())));
       return;
     }
     trail.getNotesList().forEach(text -> note(Table.printable(text)));

@@ -2,7 +2,6 @@ package io.keelmq.client.cli.messages;
 
 import io.keelmq.client.Inspector;
 import io.keelmq.client.KeelException;
-import io.keelmq.client.MessagesTrimmed;
 import io.keelmq.client.ReadMessage;
 import io.keelmq.client.Reader;
 import io.keelmq.client.StartAt;
@@ -14,9 +13,11 @@ import io.keelmq.client.cli.base.Limits;
 import io.keelmq.client.cli.base.MessageWriter;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.ProgressLine;
+import io.keelmq.client.cli.base.SkippedMessages;
 import io.keelmq.client.cli.base.Table;
 import io.keelmq.common.Json;
 import io.keelmq.common.TimerProperties;
+import io.keelmq.v1.ArchiveTimes;
 import io.keelmq.v1.FindMessagesRequest;
 import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
@@ -24,12 +25,10 @@ import io.keelmq.v1.HeldMessage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
@@ -90,7 +89,6 @@ public final class MessageCommand extends ParentCommand {
         "--id and --key use the index of the brokers. The brokers also search for --text and --sql."
       })
   static final class Query extends CliCommand {
-    private static final int MAX_POLL = 1_024;
     private static final int MAX_PAGE = 1_000;
     private static final long MAX_MESSAGES = 1_000_000;
 
@@ -166,9 +164,13 @@ public final class MessageCommand extends ParentCommand {
             "read the messages, at most so many; default 1000000 unless the brokers search")
     Optional<Long> scan = Optional.empty();
 
+    private final SkippedMessages skipped = new SkippedMessages(this);
     private long scanned;
     private long found;
     private long trimmed;
+
+    /** The search of the queues goes on with the patience that the pending messages have left. */
+    private ArchiveTimes archiveSpent = ArchiveTimes.getDefaultInstance();
 
     /** Where a search by the brokers has stopped; empty if it is complete. */
     private String next = "";
@@ -187,18 +189,19 @@ public final class MessageCommand extends ParentCommand {
       // Pending messages first: one that gets its offset meanwhile is found afterwards.
       Pending pending =
           position.isEmpty() ? pending(inspector, from, until) : new Pending(List.of(), true);
-      boolean complete = lookUp(from, until).orElseGet(() -> scanQueues(from, until));
+      boolean complete = searchQueues(from, until);
       if (json()) {
         Json summary = next.isEmpty() ? new Json() : new Json().put("continue", next);
         out()
             .line(
-                summary
-                    .put("looked_at", scanned)
-                    .put("found", found)
-                    .put("complete", complete)
-                    .put("trimmed", trimmed)
-                    .put("pending_searched", pending.complete())
-                    .putObjects("pending", pending.matches(), Query::toJson));
+                skipped.addTo(
+                    summary
+                        .put("looked_at", scanned)
+                        .put("found", found)
+                        .put("complete", complete && skipped.isEmpty())
+                        .put("trimmed", trimmed)
+                        .put("pending_searched", pending.complete())
+                        .putObjects("pending", pending.matches(), Query::toJson)));
       } else {
         pending.matches().forEach(match -> out().line(toText(match)));
         if (!pending.complete()) {
@@ -219,6 +222,7 @@ public final class MessageCommand extends ParentCommand {
           note("--continue " + next + " searches on");
         }
       }
+      skipped.report(found > 0 || !pending.matches().isEmpty());
     }
 
     /** Finds up to --max. It needs more rights than the search of the queues. */
@@ -241,13 +245,16 @@ public final class MessageCommand extends ParentCommand {
               .filter(match -> tag == null || match.getMessage().getTag().equals(tag))
               .forEach(matches::add);
           request.setPosition(page.getPosition());
+          archiveSpent = page.getPosition().getArchiveSpent();
+          skipped.add(page.getUnsearchedList());
           complete = page.getComplete();
         }
       } catch (KeelException e) {
         // The result is incomplete. The search of the queues reports what concerns it too.
       }
       return new Pending(
-          matches.stream().limit(limit).toList(), complete && matches.size() <= limit);
+          matches.stream().limit(limit).toList(),
+          complete && matches.size() <= limit && skipped.isEmpty());
     }
 
     private static String toText(FoundMessage match) {
@@ -275,6 +282,7 @@ public final class MessageCommand extends ParentCommand {
     private FindMessagesRequest.Builder search(StartAt from, Instant until) {
       return FindMessagesRequest.newBuilder()
           .setTopic(topic)
+          .setArchiveLimits(skipped.limits())
           .setMessageId(Objects.toString(id, ""))
           .setKey(Objects.toString(key, ""))
           .setText(Objects.toString(text, ""))
@@ -283,86 +291,52 @@ public final class MessageCommand extends ParentCommand {
           .setToMillis(end == null ? 0 : Math.max(1, until.toEpochMilli()));
     }
 
-    /** As {@link #scanQueues}, at the brokers; empty if they are not needed. */
-    private Optional<Boolean> lookUp(StartAt from, Instant until) {
+    /** Returns true if the search has reached the end of the time range. */
+    private boolean searchQueues(StartAt from, Instant until) {
       boolean needsBrokers = text != null || sql != null || backward || !position.isEmpty();
-      if (!needsBrokers && (scan.isPresent() || (id == null && key == null))) {
-        return Optional.empty();
-      }
+      // A scan gets every message, so that it stops exactly at its limit.
+      boolean scans = !needsBrokers && (scan.isPresent() || (id == null && key == null));
+      long limit = scan.orElse(scans ? MAX_MESSAGES : Long.MAX_VALUE);
       FindMessagesRequest.Builder request = search(from, until).setBackward(backward);
-      if (!position.isEmpty()) {
-        request.getPositionBuilder().putAllOffsets(position);
+      request.getPositionBuilder().putAllOffsets(position).setArchiveSpent(archiveSpent);
+      if (scans) {
+        request.clearMessageId().clearKey();
       }
       var shown = new AtomicReference<>("searching");
       var progress = ProgressLine.start(console(), shown::get);
       MessageWriter writer = writer(this);
       FindMessagesResponse page;
+      boolean complete;
       try (progress) {
         do {
-          page = inspector().find(request.setMax((int) Math.min(MAX_PAGE, max - found)).build());
-          scanned += page.getRead() + page.getRuledOut();
-          List<ReadMessage> matches =
-              page.getMessagesList().stream().map(ReadMessage::of).filter(this::fits).toList();
+          request.setMax((int) Math.min(MAX_PAGE, scans ? limit - scanned : max - found));
+          page = inspector().find(request.build());
+          var matches = new ArrayList<ReadMessage>();
+          int checked = 0;
+          while (checked < page.getMessagesCount() && found + matches.size() < max) {
+            Optional.of(ReadMessage.of(page.getMessages(checked++)))
+                .filter(this::fits)
+                .ifPresent(matches::add);
+          }
           progress.without(() -> {
             matches.forEach(writer::write);
             out().flush();
           });
           found += matches.size();
+          trimmed += page.getTrimmed();
+          scanned += scans ? checked : page.getRead() + page.getRuledOut();
+          skipped.add(page.getUnsearchedList());
+          complete = page.getComplete() && checked == page.getMessagesCount();
           request.setPosition(page.getPosition());
           shown.set(scanned + " of " + (scanned + page.getRemaining()));
-        } while (!page.getComplete()
-            && found < max
-            && scanned < scan.orElse(Long.MAX_VALUE)
-            && !console().stop().requested());
+        } while (!complete && found < max && scanned < limit && !console().stop().requested());
       }
-      if (!page.getComplete() && needsBrokers) {
+      if (!complete && needsBrokers) {
         next =
             new TreeMap<>(page.getPosition().getOffsetsMap())
                 .entrySet().stream().map(Object::toString).collect(Collectors.joining(","));
       }
-      return Optional.of(page.getComplete());
-    }
-
-    /** Returns true if every message of the time range was checked. */
-    private boolean scanQueues(StartAt from, Instant until) {
-      int queues = admin().describeTopic(topic).getTopic().getQueues();
-      Set<Integer> past = new HashSet<>();
-      MessageWriter writer = writer(this);
-      Reader.Builder reading = client().reader(topic).from(from).maxPoll(MAX_POLL);
-      try (Reader source = reading.open()) {
-        while (past.size() < queues) {
-          if (console().stop().requested()) {
-            return false;
-          }
-          List<ReadMessage> messages;
-          try {
-            messages = source.poll(POLL);
-          } catch (MessagesTrimmed e) {
-            trimmed += e.toOffset() - e.fromOffset();
-            continue;
-          }
-          if (messages.isEmpty() && source.atEnd()) {
-            return true;
-          }
-          for (ReadMessage message : messages) {
-            if (past.size() == queues) {
-              return true;
-            }
-            if (found >= max || scanned >= scan.orElse(MAX_MESSAGES)) {
-              return false;
-            }
-            scanned++;
-            if (!message.storeTime().isBefore(until)) {
-              // Store times never decrease within a queue.
-              past.add(message.queue());
-            } else if (fits(message)) {
-              found++;
-              writer.write(message);
-            }
-          }
-        }
-      }
-      return true;
+      return complete;
     }
 
     private boolean fits(ReadMessage message) {

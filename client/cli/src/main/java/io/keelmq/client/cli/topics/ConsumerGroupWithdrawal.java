@@ -4,9 +4,11 @@ import io.keelmq.client.Admin;
 import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
 import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.client.cli.base.SkippedMessages;
 import io.keelmq.client.cli.base.TopicOption;
 import io.keelmq.common.Json;
 import io.keelmq.v1.FindMessagesRequest;
+import io.keelmq.v1.FindMessagesResponse;
 import io.keelmq.v1.FoundMessage;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -82,15 +84,19 @@ abstract class ConsumerGroupWithdrawal extends CliCommand {
   }
 
   private void findPlace() {
+    var skipped = new SkippedMessages(this);
     var search =
         FindMessagesRequest.newBuilder()
             .setTopic(topic.name)
             .setMessageId(id)
             .setMax(2)
+            .setArchiveLimits(skipped.limits())
             .setMaxBodyBytes(0)
             .build();
-    List<FoundMessage> found =
-        inspector().findAll(search, soFar -> !console().stop().requested()).getMessagesList();
+    FindMessagesResponse all = inspector().findAll(search, soFar -> !console().stop().requested());
+    List<FoundMessage> found = all.getMessagesList();
+    skipped.add(all.getUnsearchedList());
+    skipped.report(!found.isEmpty());
     if (found.isEmpty()) {
       throw new CliError(
           ExitCodes.NOT_FOUND,

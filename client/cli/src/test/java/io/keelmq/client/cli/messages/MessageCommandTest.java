@@ -114,8 +114,17 @@ class MessageCommandTest {
   }
 
   @Test
+  void countsWhatWasDeletedAfterItsPosition() {
+    assertEquals(0, keelmq.run("topic purge orders --to 7 --yes".split(" ")));
+
+    assertEquals(0, keelmq.run("message query orders --continue 0=4 -o json".split(" ")));
+
+    assertTrue(keelmq.out().contains("\"found\":3,\"complete\":true,\"trimmed\":3"), keelmq::out);
+  }
+
+  @Test
   void checksFromAndToATime() {
-    List<ReadRequest> reads = keelmq.broker.proxy.record(StreamsGrpc.getReadMethod());
+    var searches = keelmq.broker.proxy.record(InspectGrpc.getFindMessagesMethod());
     assertEquals(
         0,
         keelmq.run(
@@ -123,10 +132,9 @@ class MessageCommandTest {
                 .split(" ")));
 
     assertEquals(
-        Instant.parse("2026-01-31T12:00:00Z").toEpochMilli(),
-        reads.get(0).getFrom().getTimeMillis());
-    // The first one is behind the end, as all others of its queue are.
-    assertEquals("checked 1 messages, 0 matched\n", keelmq.out());
+        Instant.parse("2026-01-31T12:00:00Z").toEpochMilli(), searches.getLast().getFromMillis());
+    // All are stored after the end.
+    assertEquals("checked 0 messages, 0 matched\n", keelmq.out());
   }
 
   @Test
@@ -139,6 +147,9 @@ class MessageCommandTest {
     keelmq.broker.proxy.answer(
         InspectGrpc.getFindMessagesMethod(),
         request -> {
+          if (!request.getPending()) {
+            return FindMessagesResponse.newBuilder().setComplete(true).build();
+          }
           searches.incrementAndGet();
           return page.build();
         });
