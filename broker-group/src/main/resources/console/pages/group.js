@@ -122,7 +122,7 @@ const missed = (row) =>
 /** @param {Backlog} row */
 const showMissed = (row) =>
   missed(row)
-    .map(([cause, messages]) => `${count(messages)} by ${cause}`)
+    .map(([cause, messages]) => `${count(messages)} ${cause === "lost" ? "lost in the archive" : `by ${cause}`}`)
     .join(", ") || "0";
 
 /** @param {Backlog[]} backlogs @param {boolean} mayRemove */

@@ -241,7 +241,9 @@ public record SpreadInspector(ClientCore core, Duration timeout) implements Insp
                 ? Math.max(found.getOffset() + 1, reached)
                 : Math.min(found.getOffset(), reached);
         position.putOffsets(found.getQueue(), next);
-        all.setRemaining(all.getRemaining() + Math.abs(next - reached));
+        // The offsets up to the old position may be in a hole, so only the message is sure to be
+        // left.
+        all.setRemaining(all.getRemaining() + 1);
       }
     }
     // The next call meets the ranges beyond the position again.

@@ -6,7 +6,9 @@ import io.keelmq.broker.serve.rpc.RpcError;
 import io.keelmq.broker.sizes.QueueSizes;
 import io.keelmq.broker.state.machine.QueueLag;
 import io.keelmq.broker.state.machine.StateView;
+import io.keelmq.broker.state.model.Hole;
 import io.keelmq.broker.state.model.Names;
+import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.StateRecords;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
@@ -84,24 +86,12 @@ final class ChangePreviews {
       }
       if (request.hasPurgeTo() && (!request.hasQueue() || request.getQueue() == queue)) {
         first = Math.max(first, purgeEnd(state, topic, queue, bounds, request.getPurgeTo()));
-        if (first > bounds.firstOffset()) {
-          loss.addPurgedBuilder()
-              .setQueue(queue)
-              .setFromOffset(bounds.firstOffset())
-              .setToOffset(first);
-        }
+        addPurged(loss, state.holes(topic.id(), queue), bounds.firstOffset(), first);
       }
       first = Math.min(first, bounds.endOffset());
       loss.setRetained(
-              loss.getRetained()
-                  + bounds.endOffset()
-                  - bounds.firstOffset()
-                  - state.countExpired(topic, 0, bounds.endOffset()))
-          .setMessages(
-              loss.getMessages()
-                  + first
-                  - bounds.firstOffset()
-                  - state.countExpired(topic, 0, first));
+              loss.getRetained() + state.countMessages(topic.id(), queue, 0, bounds.endOffset()))
+          .setMessages(loss.getMessages() + state.countMessages(topic.id(), queue, 0, first));
       if (first > bounds.firstOffset() || request.getDelete()) {
         newFirsts.put(queue, first);
       }
@@ -128,6 +118,20 @@ final class ChangePreviews {
       }
     }
     return loss.build();
+  }
+
+  /** Tools count the offsets of these ranges as messages, so they leave out the holes. */
+  private static void addPurged(
+      TopicLoss.Builder loss, QueueHoles holes, long fromOffset, long toOffset) {
+    for (long from = holes.skip(fromOffset); from < toOffset; ) {
+      long to =
+          holes.between(from, toOffset, 1).stream()
+              .mapToLong(Hole::fromOffset)
+              .findFirst()
+              .orElse(toOffset);
+      loss.addPurgedBuilder().setQueue(holes.queue()).setFromOffset(from).setToOffset(to);
+      from = holes.skip(to);
+    }
   }
 
   private static long purgeEnd(
@@ -162,14 +166,11 @@ final class ChangePreviews {
       if (target != null) {
         long before = lag.lagBefore(target);
         skipped += before + lag.retriesBefore(target);
-        long end = lag.bounds().endOffset();
-        repeated +=
-            Math.max(
-                0,
-                end
-                    - target
-                    - state.countExpired(topic, target, end)
-                    - (lag.counts().total() - before));
+        int queue = lag.progress().queue();
+        long afterTarget =
+            state.holes(topic.id(), queue).countOutside(target, lag.bounds().firstOffset())
+                + state.countMessages(topic.id(), queue, target, lag.bounds().endOffset());
+        repeated += Math.max(0, afterTarget - (lag.counts().total() - before));
       }
     }
     return SeekEffect.newBuilder()

@@ -63,12 +63,11 @@ final class Counting {
     long stored = 0;
     for (int queue : topic.ownQueues()) {
       QueueBounds bounds = state.bounds(topic.id(), queue);
-      stored += bounds.endOffset();
+      stored +=
+          bounds.endOffset() - state.holes(topic.id(), queue).countGaps(0, bounds.endOffset());
       long messages =
-          bounds.endOffset()
-              - bounds.firstOffset()
-              - state.finishedLetters(topic, queue).size()
-              - state.countExpired(topic, 0, bounds.endOffset());
+          state.countMessages(topic.id(), queue, 0, bounds.endOffset())
+              - state.finishedLetters(topic, queue).size();
       RetainedBytes.Size size = sizes.of("", replica, topic.id(), queue, bounds);
       long bytes = size.measured() + size.estimated();
       activity

@@ -154,14 +154,15 @@ final class KeyIndex {
     changesPosition = next;
   }
 
-  /** The first complete block that is not indexed. */
+  /** The first complete block that is not indexed, and not all in a hole. */
   private OptionalLong nextBlock(StateView state, QueueId queue) {
     StateRecords.QueueBounds bounds = state.bounds(queue.topicId(), queue.queue());
     if (bounds.endOffset() / BLOCK_MESSAGES >= BLOCKS_PER_POSITION) {
       nextBlocks.computeIfAbsent(queue, this::storedPosition);
     }
-    long block =
-        Math.max(nextBlocks.getOrDefault(queue, 0L), bounds.firstOffset() / BLOCK_MESSAGES);
+    long offset =
+        Math.max(nextBlocks.getOrDefault(queue, 0L) * BLOCK_MESSAGES, bounds.firstOffset());
+    long block = state.holes(queue.topicId(), queue.queue()).skip(offset) / BLOCK_MESSAGES;
     return block < bounds.endOffset() / BLOCK_MESSAGES
         ? OptionalLong.of(block)
         : OptionalLong.empty();

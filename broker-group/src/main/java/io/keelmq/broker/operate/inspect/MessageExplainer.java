@@ -94,13 +94,23 @@ final class MessageExplainer {
             .orElseThrow(() ->
                 new ReadStarts.InvalidRequest(
                     Code.OFFSET_OUT_OF_RANGE,
-                    "queue %d has no message at offset %d: it is not stored yet, or it was deleted"
-                        .formatted(queue, offset)));
+                    "queue %d has no message at offset %d: %s"
+                        .formatted(queue, offset, whyAbsent())));
     records.seek(run, offset);
     this.record = records.next();
     this.members = request.getMembersMap();
     this.message = MessageSearch.parse(record);
     this.messageGroupHash = record.messageGroupHash();
+  }
+
+  private String whyAbsent() {
+    return state.holes(topic.id(), queue).between(offset, offset + 1).stream()
+        .map(hole ->
+            hole.isGap()
+                ? "it is in the gap after a restore"
+                : "its message was lost in the archive, and an operator has given it up")
+        .findFirst()
+        .orElse("it is not stored yet, or it was deleted");
   }
 
   /** Explains the oldest message of a queue that a message of a later queue waits for, if any. */
@@ -144,9 +154,12 @@ final class MessageExplainer {
     }
     if (hash == MessageGroupHash.NONE) {
       long oldest =
-          Math.max(
-              bounds.firstOffset(),
-              state.lowestOutstanding(at.groupId(), at.topicId(), at.queue()));
+          state.nextMessage(
+              at.topicId(),
+              at.queue(),
+              Math.max(
+                  bounds.firstOffset(),
+                  state.lowestOutstanding(at.groupId(), at.topicId(), at.queue())));
       return oldest < bounds.endOffset() ? OptionalLong.of(oldest) : OptionalLong.empty();
     }
     Optional<OpenBatch> lock =
@@ -161,13 +174,13 @@ final class MessageExplainer {
     }
     // No batch has a message that is not delivered yet, so only its record names its message group.
     long next = Math.max(bounds.firstOffset(), cursor.get().nextOffset());
-    long end = next + MAX_UNDELIVERED;
+    int left = MAX_UNDELIVERED;
     for (StoredRun run : state.runs(at.topicId(), at.queue(), next, MAX_UNDELIVERED)) {
       next = Math.max(next, run.firstOffset());
-      if (next < end) {
+      if (left > 0) {
         records.seek(run, next);
       }
-      for (; next < Math.min(end, run.firstOffset() + run.count()); next++) {
+      for (; left > 0 && next < run.firstOffset() + run.count(); next++, left--) {
         if (QueueOrder.lockOf(records.next().messageGroupHash()) == hash) {
           return OptionalLong.of(next);
         }
@@ -340,7 +353,9 @@ final class MessageExplainer {
     if (group.paused()) {
       return standing(State.QUEUED, "The group is paused.");
     }
-    long first = Math.max(committed, state.bounds(topic.id(), queue).firstOffset());
+    long first =
+        state.nextMessage(
+            topic.id(), queue, Math.max(committed, state.bounds(topic.id(), queue).firstOffset()));
     String waits =
         first == offset
             ? "It is the first message of its queue that the group has not finished."
@@ -487,7 +502,10 @@ final class MessageExplainer {
     return queued(
         group,
         "It waits for its turn. In its queue, %d are ahead and %d in flight.%s"
-            .formatted(Math.max(0, offset - cursor.nextOffset()), cursor.leased(), holder));
+            .formatted(
+                state.countMessages(topic.id(), queue, cursor.nextOffset(), offset),
+                cursor.leased(),
+                holder));
   }
 
   private boolean keepsQueueOrder(ConsumerGroup group) {

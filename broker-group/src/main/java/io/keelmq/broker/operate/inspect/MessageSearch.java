@@ -161,9 +161,7 @@ final class MessageSearch {
     }
     answer.getPositionBuilder().putAllOffsets(request.getBackward() ? ends : offsets);
     return result(
-        ends.keySet().stream()
-            .mapToLong(queue -> Math.max(0, ends.get(queue) - offsets.get(queue)))
-            .sum());
+        ends.keySet().stream().mapToLong(queue -> messagesBefore(queue, ends.get(queue))).sum());
   }
 
   private FindMessagesResponse result(long remaining) {
@@ -227,7 +225,9 @@ final class MessageSearch {
     return stepBack(ends, queue, offsets.get(queue));
   }
 
-  /** The run before a position, which moves back over expired messages, down to a limit. */
+  /**
+   * The run before a position, which moves back over holes and expired messages, down to a limit.
+   */
   private Optional<Next> stepBack(Map<Integer, Long> positions, int queue, long lowest) {
     if (positions.get(queue) <= lowest) {
       return Optional.empty();
@@ -285,8 +285,9 @@ final class MessageSearch {
       end = Math.min(end, request.getPosition().getOffsetsOrDefault(queue, end));
     } else {
       long reached = request.getPosition().getOffsetsOrDefault(queue, first);
-      long deleted = Math.min(bounds.firstOffset(), end) - reached;
-      answer.setTrimmed(answer.getTrimmed() + Math.max(0, deleted));
+      long deleted =
+          state.holes(topic.id(), queue).countOutside(reached, Math.min(bounds.firstOffset(), end));
+      answer.setTrimmed(answer.getTrimmed() + deleted);
       first = Math.max(first, reached);
     }
     offsets.put(queue, first);
@@ -316,7 +317,7 @@ final class MessageSearch {
     }
     Optional<StoredRun> run =
         state.runs(topic.id(), queue, offsets.get(queue), 1).stream().findFirst();
-    // Messages may have expired, or retention may have deleted them during the search.
+    // It passes holes, and messages that have expired or were deleted during the search.
     run.ifPresent(found -> offsets.merge(queue, found.firstOffset(), Math::max));
     return run.map(found -> new Next(queue, found));
   }
@@ -380,9 +381,14 @@ final class MessageSearch {
       matchingBlocks.put(queue, block);
       return false;
     }
-    answer.setRuledOut(answer.getRuledOut() + blockEnd - offsets.get(queue));
+    answer.setRuledOut(answer.getRuledOut() + messagesBefore(queue, blockEnd));
     offsets.put(queue, blockEnd);
     return true;
+  }
+
+  /** Those from the position of a forward search on. */
+  private long messagesBefore(int queue, long offset) {
+    return state.countMessages(topic.id(), queue, offsets.get(queue), offset);
   }
 
   private long blockEnd(int queue) {

@@ -41,13 +41,16 @@ record ChainProgress(String topic, QueueChain chain, long consumerOffset, long l
   static List<ChainProgress> ofNewGroup(TopicDescription topic) {
     Map<Integer, Long> firsts = TopicQueries.byQueue(topic, QueueState::getFirstOffset);
     Map<Integer, Long> ends = TopicQueries.byQueue(topic, QueueState::getEndOffset);
+    Map<Integer, Long> absent = TopicQueries.byQueue(topic, QueueState::getExpired);
     QueueChains chains = QueueChains.of(topic.getTopic());
     return IntStream.range(0, chains.size())
         .mapToObj(chains::get)
         .map(chain -> {
           long first = chain.join(firsts);
+          long holes =
+              chain.links().stream().mapToLong(link -> absent.getOrDefault(link.queue(), 0L)).sum();
           return new ChainProgress(
-              topic.getTopic().getTopic(), chain, first, chain.join(ends) - first, 0);
+              topic.getTopic().getTopic(), chain, first, chain.join(ends) - first - holes, 0);
         })
         .toList();
   }

@@ -168,7 +168,7 @@ record MessageLookups(ToolCluster cluster) {
   private Optional<FoundMessage> read(String topic, MessageAddress address) {
     Optional<TopicDescription> description = cluster.topic(topic);
     for (QueueState queue : description.map(TopicDescription::getQueuesList).orElse(List.of())) {
-      OptionalLong offset = address.offsetBelow(queue.getEndOffset());
+      OptionalLong offset = address.offsetBelow(queue.getEndOffset(), queue.getHolesList());
       if (queue.getQueue() == address.queue() && offset.isPresent()) {
         return cluster
             .inspector()

@@ -4,15 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.keelmq.broker.Leadership;
-import io.keelmq.broker.MessageLog;
-import io.keelmq.broker.Proposal;
-import io.keelmq.broker.ReadPoint;
 import io.keelmq.broker.Replica;
-import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumptionKind;
-import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.LiteBinding;
 import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.TopicType;
@@ -31,7 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -285,37 +278,5 @@ class CensusUpdateTest {
       steps++;
     }
     return steps;
-  }
-
-  private record RowsOnly(StateView state) implements Replica {
-    @Override
-    public MessageLog log() {
-      return index -> Optional.empty();
-    }
-
-    @Override
-    public void propose(Proposal proposal) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public long logTimeMillis() {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void readPoint(long timeoutMillis, Consumer<ReadPoint> done) {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public Leadership leadership() {
-      throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void onApplied(Consumer<List<Effect>> listener) {
-      throw new UnsupportedOperationException();
-    }
   }
 }
