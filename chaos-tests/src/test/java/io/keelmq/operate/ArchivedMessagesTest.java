@@ -3,17 +3,13 @@ package io.keelmq.operate;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.keelmq.client.KeelClient;
-import io.keelmq.client.OutgoingMessage;
 import io.keelmq.client.cli.CommandRun;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
-import io.keelmq.local.OpsProbe;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.testing.Progress;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,9 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 class ArchivedMessagesTest {
   @RegisterExtension static final TestClusters CLUSTERS = new TestClusters();
 
-  /** Brokers free disk space only when they gain 16 MiB. */
-  private static final int FILLING_MIB = 20;
-
   /** It outlives the brokers. */
   @TempDir static Path store;
 
@@ -35,15 +28,12 @@ class ArchivedMessagesTest {
 
   @Test
   void areParkedResentAndMoved() {
-    var settings =
-        Map.of(
-            "archive.url", "file://" + store, "archive.after", "1s", "log.segment.bytes", "1MiB");
-    cluster = CLUSTERS.create(settings, TestClusters.PATIENT).start();
+    cluster = CLUSTERS.create(Archiving.settings(store), TestClusters.PATIENT).start();
     keelmq("topic create orders --queues 1 --type mixed");
     keelmq("group create billing --fifo");
     List.of("first", "parked", "waiting").forEach(this::send);
     assertEquals(List.of("first"), receive());
-    archiveAll();
+    Archiving.moveAll(cluster, "filling");
 
     keelmq("group park billing --topic orders --queue 0 --offset 1");
     keelmq("dlq resend billing --all --yes");
@@ -58,23 +48,6 @@ class ArchivedMessagesTest {
 
     for (String body : List.of("waiting", "parked", "moved")) {
       assertEquals(List.of(body), receive());
-    }
-  }
-
-  private void archiveAll() {
-    double sentIndex = OpsProbe.metric(cluster.leader(), "keelmq_applied_index");
-    keelmq("topic create filling --queues 1");
-    var body = new byte[1 << 20];
-    new Random(1).nextBytes(body);
-    try (var client = KeelClient.connect(cluster.endpoints());
-        var producer = client.producer().deliveryTimeout(Operator.DEADLINE).open()) {
-      for (int i = 0; i < FILLING_MIB; i++) {
-        producer.sendSync(OutgoingMessage.builder("filling").body(body).build());
-      }
-    }
-    for (var broker : cluster.brokers()) {
-      Progress.until(
-          () -> OpsProbe.metric(broker, "keelmq_log_first_index"), first -> first > sentIndex);
     }
   }
 
