@@ -38,6 +38,7 @@ public record ArchiveOptions(
   private static final String REGION = "archive.s3.region";
   private static final String STYLE = "archive.s3.style";
   static final String CREDENTIALS = "archive.s3.credentials";
+  static final String ROLE = "archive.s3.role";
 
   private static final Pattern S3_URL =
       Pattern.compile("s3://([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])(?:/(.+))?");
@@ -66,7 +67,11 @@ public record ArchiveOptions(
           Settings.key(
               CREDENTIALS,
               "",
-              "File with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without it, they come from the environment."));
+              "File with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Without it or a role, they come from the environment."),
+          Settings.key(
+              ROLE,
+              "",
+              "Takes the credentials from the role of the pod or machine: web-identity, container or instance."));
 
   public ArchiveOptions {
     location = ImmutableSortedMap.copyOf(location);
@@ -86,7 +91,7 @@ public record ArchiveOptions(
     refusePassword(settings, URL);
     refusePassword(settings, ENDPOINT);
     if (!settings.isSet(URL)) {
-      refuse(settings, "archive.url is set", AFTER, ENDPOINT, CREDENTIALS);
+      refuse(settings, "archive.url is set", AFTER, ENDPOINT, CREDENTIALS, ROLE);
       return Optional.empty();
     }
     Optional<Duration> after =
@@ -110,9 +115,9 @@ public record ArchiveOptions(
   }
 
   private static Supplier<ObjectStore> files(Settings settings, String url) {
-    refuse(settings, "archive.url begins with s3://", ENDPOINT, CREDENTIALS);
+    refuse(settings, "archive.url begins with s3://", ENDPOINT, CREDENTIALS, ROLE);
     Path folder = Path.of(url.substring("file://".length()));
-    return () -> new FileStore(folder);
+    return () -> new TimedStore(new FileStore(folder), folder.toString(), TimedStore.CALL_TIME);
   }
 
   private static Supplier<ObjectStore> s3(
@@ -139,8 +144,17 @@ public record ArchiveOptions(
             settings.oneOf(STYLE, "path", "host").equals("path"),
             parts.group(1),
             prefix == null ? "" : prefix + "/",
-            S3Keys.source(settings.path(CREDENTIALS), environment));
+            identity(settings, environment));
     return () -> S3Store.open(bucket);
+  }
+
+  private static S3Identity identity(Settings settings, Map<String, String> environment) {
+    if (!settings.isSet(ROLE)) {
+      return new S3Identity.Keys(S3Keys.source(settings.path(CREDENTIALS), environment));
+    }
+    refuse(settings, ROLE + " is not set", CREDENTIALS);
+    return S3Identity.ofRole(
+        settings.oneOf(ROLE, "web-identity", "container", "instance"), environment);
   }
 
   private static URI endpoint(Settings settings) {

@@ -2,7 +2,6 @@ package io.keelmq.broker.archive;
 
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
-import com.google.common.collect.Comparators;
 import io.keelmq.common.Fsync;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
@@ -13,7 +12,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
@@ -24,12 +22,14 @@ import org.slf4j.LoggerFactory;
  * Objects as files below a folder that all brokers share. Thread-safe.
  *
  * <p>It never creates that folder. If a network share is not mounted, a new folder would be local,
- * and its objects would exist on one machine only.
+ * and its objects would exist on one machine only. A call to a share that hangs does not return:
+ * see {@link TimedStore}.
  */
 public final class FileStore implements ObjectStore {
   private static final Logger LOG = LoggerFactory.getLogger(FileStore.class);
 
-  private static final String UNFINISHED = ".part";
+  /** An upload is forced in such steps, so that the time of no call depends on its size. */
+  private static final int MAX_UNFORCED_BYTES = 8 << 20;
 
   private final Path root;
 
@@ -41,7 +41,9 @@ public final class FileStore implements ObjectStore {
   public Upload upload(String name) throws ArchiveException {
     // Two brokers may write one name at the same time.
     Path unfinished =
-        path("%s.%016x%s".formatted(name, ThreadLocalRandom.current().nextLong(), UNFINISHED));
+        path(
+            "%s.%016x%s"
+                .formatted(name, ThreadLocalRandom.current().nextLong(), ObjectNames.UNFINISHED));
     requireRoot();
     try {
       Files.createDirectories(unfinished.getParent());
@@ -89,10 +91,13 @@ public final class FileStore implements ObjectStore {
     }
     try (Stream<Path> files = Files.list(path(folder))) {
       return files
-          .filter(Files::isRegularFile)
           .map(file -> folder + "/" + file.getFileName())
           .filter(name -> ObjectNames.isValid(name) && name.compareTo(after) > 0)
-          .collect(Comparators.least(MAX_LISTED, Comparator.<String>naturalOrder()));
+          .sorted()
+          // This comes last, because it can be a request to the share for each file.
+          .filter(name -> Files.isRegularFile(path(name)))
+          .limit(MAX_LISTED)
+          .toList();
     } catch (IOException | UncheckedIOException e) {
       throw failed("list", folder, e);
     }
@@ -121,14 +126,19 @@ public final class FileStore implements ObjectStore {
   }
 
   private ArchiveException failed(String verb, String name, Exception cause) {
+    String advice =
+        cause.toString().contains("Read-only file system")
+            ? ": mount it for writing, and under systemd name it in ReadWritePaths="
+            : "";
     return ArchiveException.unavailable(
-        "cannot %s %s: %s".formatted(verb, path(name), cause), cause);
+        "cannot %s %s: %s%s".formatted(verb, path(name), cause, advice), cause);
   }
 
   private final class FileUpload implements Upload {
     private final String name;
     private final Path unfinished;
     private final FileOutputStream out;
+    private long unforcedBytes;
 
     FileUpload(String name, Path unfinished, FileOutputStream out) {
       this.name = name;
@@ -140,6 +150,11 @@ public final class FileStore implements ObjectStore {
     public void write(byte[] bytes) throws ArchiveException {
       try {
         out.write(bytes);
+        unforcedBytes += bytes.length;
+        if (unforcedBytes >= MAX_UNFORCED_BYTES) {
+          out.getFD().sync();
+          unforcedBytes = 0;
+        }
       } catch (IOException e) {
         throw failed("write", name, e);
       }

@@ -4,6 +4,9 @@ import java.util.regex.Pattern;
 
 /** The names that every store accepts. None of them leads outside {@code archive.url}. */
 final class ObjectNames {
+  /** The end of the name under which a store lists an upload that is not finished. */
+  static final String UNFINISHED = ".part";
+
   private static final Pattern NAME = Pattern.compile("[\\w-][\\w.-]*(/[\\w-][\\w.-]*)*");
 
   private ObjectNames() {}

@@ -1,7 +1,6 @@
 package io.keelmq.broker.archive;
 
 import java.net.URI;
-import java.util.function.Supplier;
 
 /**
  * How to reach a bucket.
@@ -14,4 +13,13 @@ record S3Bucket(
     boolean isPathStyle,
     String name,
     String prefix,
-    Supplier<S3Keys> keys) {}
+    S3Identity identity) {
+
+  String keyOf(String object) {
+    return prefix + ObjectNames.checked(object);
+  }
+
+  String objectOf(String key) {
+    return key.substring(prefix.length());
+  }
+}

@@ -1,18 +1,18 @@
 package io.keelmq.broker.archive;
 
 import io.keelmq.common.ConfigurationException;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
+import io.keelmq.common.TextFile;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The credentials for S3. No message shows them, or any other text of their file. */
 record S3Keys(String id, String secret, Optional<String> sessionToken) {
@@ -21,11 +21,15 @@ record S3Keys(String id, String secret, Optional<String> sessionToken) {
   private static final String TOKEN = "AWS_SESSION_TOKEN";
   private static final int MAX_FILE_BYTES = 64 << 10;
 
-  /** It fits a file of environment variables, and AWS's own file with one profile. */
+  /** It fits the variables of a shell, and AWS's own file with one profile. */
   private static final Pattern LINE =
       Pattern.compile(
-          "(?im)^\\h*(?:export\\h+)?(%s|%s|%s)\\h*=\\h*([\"']?)(.*?)\\2\\h*$"
+          "(?i)\\h*(?:(?:export|set)\\h+|\\$env:)?(%s|%s|%s)\\h*=(.*)"
               .formatted(ID, SECRET, TOKEN));
+
+  /** A comment needs a space before it, because a secret may contain its sign. */
+  private static final Pattern VALUE =
+      Pattern.compile("\\h*+(?:\"(.*?)\"|'(.*?)'|([^\"'].*?)??)(?:\\h*+(?<=\\h)[#;].*|\\h*)");
 
   /**
    * A file is read again for each request, so new credentials need no restart.
@@ -36,7 +40,10 @@ record S3Keys(String id, String secret, Optional<String> sessionToken) {
     S3Keys first =
         file.map(S3Keys::read)
             .orElseGet(() ->
-                of(environment, "the environment, or in the file " + ArchiveOptions.CREDENTIALS));
+                of(
+                    environment,
+                    "the environment or in the file %s, or the setting %s"
+                        .formatted(ArchiveOptions.CREDENTIALS, ArchiveOptions.ROLE)));
     return () -> file.map(S3Keys::read).orElse(first);
   }
 
@@ -48,21 +55,25 @@ record S3Keys(String id, String secret, Optional<String> sessionToken) {
   private static S3Keys read(Path file) {
     String where = ArchiveOptions.CREDENTIALS + "=" + file;
     var values = new HashMap<String, String>();
-    try (InputStream in = Files.newInputStream(file)) {
-      Matcher line =
-          LINE.matcher(new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8));
-      while (line.find()) {
-        String name = line.group(1).toUpperCase(Locale.ROOT);
-        if (values.put(name, line.group(3)) != null) {
-          throw new ConfigurationException(
-              "%s sets %s twice: expected one set of credentials".formatted(where, name));
-        }
+    List<String> lines = TextFile.lines(where, file, MAX_FILE_BYTES);
+    for (int number = 1; number <= lines.size(); number++) {
+      Matcher line = LINE.matcher(lines.get(number - 1));
+      if (!line.matches()) {
+        continue;
       }
-    } catch (IOException e) {
-      throw new ConfigurationException(
-          "%s: expected a file that can be read (%s)"
-              .formatted(where, e.getClass().getSimpleName()),
-          e);
+      String name = line.group(1).toUpperCase(Locale.ROOT);
+      Matcher value = VALUE.matcher(line.group(2));
+      if (!value.matches()) {
+        throw new ConfigurationException(
+            "%s, line %d: expected a closing quote at the end of the value of %s"
+                .formatted(where, number, name));
+      }
+      String text =
+          Stream.of(1, 2, 3).map(value::group).filter(Objects::nonNull).findFirst().orElse("");
+      if (values.put(name, text) != null) {
+        throw new ConfigurationException(
+            "%s sets %s twice: expected one set of credentials".formatted(where, name));
+      }
     }
     return of(values, where);
   }

@@ -1,154 +1,67 @@
 package io.keelmq.broker.archive;
 
-import com.google.common.base.Throwables;
-import java.io.ByteArrayOutputStream;
+import com.google.common.io.ByteStreams;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
-import software.amazon.awssdk.auth.credentials.AwsCredentials;
-import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
-import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
-import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
-import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
-import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import software.amazon.awssdk.core.exception.RetryableException;
-import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.http.AbortableInputStream;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
-import software.amazon.awssdk.profiles.ProfileFile;
-import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
-/** Objects in a bucket of S3 or a compatible store. Only this class uses the SDK. Thread-safe. */
+/** Objects in a bucket of S3 or a compatible store. Thread-safe. */
 final class S3Store implements ObjectStore {
-  static final int MAX_ATTEMPTS = 3;
-
   private static final Duration ATTEMPT_TIME = Duration.ofSeconds(10);
-
-  /** A transfer gets more time for its size. */
-  private static final int LEAST_BYTES_PER_SECOND = 512 << 10;
-
   private static final int RANGE_NOT_SATISFIABLE = 416;
+  private static final Pattern CONTENT_RANGE = Pattern.compile("bytes (\\d+)-\\d+/(\\d+)");
 
+  /**
+   * The answer to a request for a range.
+   *
+   * @param content empty if the object ends before the end of the range
+   * @param objectBytes 0 if it ends before the beginning, and the store does not say where
+   */
+  private record Range(byte[] content, long objectBytes) {}
+
+  private final S3Calls calls;
   private final S3Bucket bucket;
-  private final Duration attemptTime;
-  private final S3Client client;
+  private final UnfinishedUploads unfinished;
 
-  private S3Store(S3Bucket bucket, Duration attemptTime, S3Client client) {
-    this.bucket = bucket;
-    this.attemptTime = attemptTime;
-    this.client = client;
+  private S3Store(S3Calls calls) {
+    this.calls = calls;
+    this.bucket = calls.bucket();
+    this.unfinished = new UnfinishedUploads(calls);
   }
 
   static ObjectStore open(S3Bucket bucket) {
     return open(bucket, ATTEMPT_TIME);
   }
 
-  /**
-   * For whatever is not set here, the SDK would search the machine's files, and ask the metadata
-   * address of a cloud.
-   */
   static ObjectStore open(S3Bucket bucket, Duration attemptTime) {
-    S3Client client =
-        S3Client.builder()
-            .endpointOverride(bucket.endpoint())
-            .region(Region.of(bucket.region()))
-            .credentialsProvider(() -> credentials(bucket.keys().get()))
-            .defaultsMode(DefaultsMode.STANDARD)
-            .dualstackEnabled(false)
-            .fipsEnabled(false)
-            .forcePathStyle(bucket.isPathStyle())
-            // Other stores reject the SDK's own checksums, and the encoding that carries them.
-            .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-            .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
-            .httpClientBuilder(
-                UrlConnectionHttpClient.builder()
-                    .proxyConfiguration(proxy -> proxy.useEnvironmentVariablesValues(false))
-                    .connectionTimeout(attemptTime)
-                    .socketTimeout(attemptTime.multipliedBy(3)))
-            .overrideConfiguration(all ->
-                all.defaultProfileFile(ProfileFile.aggregator().build())
-                    .apiCallAttemptTimeout(attemptTime)
-                    .retryStrategy(
-                        AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                            .maxAttempts(MAX_ATTEMPTS)
-                            .build()))
-            .build();
-    return new S3Store(bucket, attemptTime, client);
+    return new S3Store(S3Calls.open(bucket, attemptTime));
   }
 
   @Override
   public Upload upload(String name) {
-    String key = key(name);
-    var content = new ByteArrayOutputStream();
-    return new Upload() {
-      @Override
-      public void write(byte[] bytes) {
-        content.writeBytes(bytes);
-      }
-
-      @Override
-      public void finish() throws ArchiveException {
-        try {
-          client.putObject(
-              put ->
-                  put.bucket(bucket.name())
-                      .key(key)
-                      .overrideConfiguration(
-                          call -> call.apiCallAttemptTimeout(timeFor(content.size()))),
-              RequestBody.fromBytes(content.toByteArray()));
-        } catch (RuntimeException e) {
-          throw failed("write", name, e);
-        }
-      }
-
-      @Override
-      public void close() {}
-    };
+    return new S3Upload(calls, unfinished, name);
   }
 
-  /** The answer to HEAD has no error code, so it shows no difference between key and bucket. */
+  /** The answer to HEAD has no error code, so a missing bucket would look like a missing object. */
   @Override
   public long size(String name) throws ArchiveException {
-    String key = key(name);
-    try {
-      return client.headObject(head -> head.bucket(bucket.name()).key(key)).contentLength();
-    } catch (RuntimeException e) {
-      if (e instanceof S3Exception) {
-        get(name, 0, 1);
-      }
-      throw failed("read", name, e);
-    }
+    return fetch(name, 0, 1).objectBytes();
   }
 
   @Override
   public byte[] get(String name, long position, int bytes) throws ArchiveException {
-    String key = key(name);
-    String range = position + "-" + (position + bytes - 1);
-    byte[] found = {};
-    try {
-      found =
-          client.getObject(
-              get ->
-                  get.bucket(bucket.name())
-                      .key(key)
-                      .range("bytes=" + range)
-                      .overrideConfiguration(call -> call.apiCallAttemptTimeout(timeFor(bytes))),
-              (response, body) -> range(response, body, position, bytes));
-    } catch (RuntimeException e) {
-      if (hasCode(e, "NoSuchKey")) {
-        throw ArchiveException.missing(name);
-      }
-      if (!(e instanceof S3Exception refusal && refusal.statusCode() == RANGE_NOT_SATISFIABLE)) {
-        throw failed("read", name, e);
-      }
-    }
+    byte[] found = fetch(name, position, bytes).content();
     if (found.length < bytes) {
       throw ArchiveException.damaged(name, "it ends before byte " + (position + bytes));
     }
@@ -160,92 +73,126 @@ final class S3Store implements ObjectStore {
     var request =
         ListObjectsV2Request.builder()
             .bucket(bucket.name())
-            .prefix(key(folder) + "/")
+            .prefix(bucket.keyOf(folder) + "/")
             .delimiter("/")
             .maxKeys(MAX_LISTED)
-            .startAfter(after.isEmpty() ? null : key(after))
+            .startAfter(after.isEmpty() ? null : bucket.keyOf(after))
             .build();
-    try {
-      return client.listObjectsV2Paginator(request).contents().stream()
-          .map(object -> object.key().substring(bucket.prefix().length()))
-          .filter(ObjectNames::isValid)
-          .limit(MAX_LISTED)
-          .toList();
-    } catch (RuntimeException e) {
-      throw failed("list", folder, e);
-    }
+    List<String> objects =
+        calls.call(
+            "list",
+            folder,
+            s3 ->
+                s3.listObjectsV2Paginator(request).contents().stream()
+                    .map(object -> bucket.objectOf(object.key()))
+                    .filter(ObjectNames::isValid)
+                    .limit(MAX_LISTED)
+                    .toList());
+    return Stream.concat(objects.stream(), unfinished.namesIn(folder).stream())
+        .filter(name -> ObjectNames.isValid(name) && name.compareTo(after) > 0)
+        .sorted()
+        .distinct()
+        .limit(MAX_LISTED)
+        .toList();
   }
 
   @Override
   public void delete(String name) throws ArchiveException {
-    String key = key(name);
-    try {
-      client.deleteObject(delete -> delete.bucket(bucket.name()).key(key));
-    } catch (RuntimeException e) {
-      if (!hasCode(e, "NoSuchKey")) {
-        throw failed("delete", name, e);
-      }
+    String key = bucket.keyOf(name);
+    if (unfinished.delete(name)) {
+      return;
     }
+    calls.run(
+        "delete",
+        name,
+        s3 -> {
+          try {
+            s3.deleteObject(delete -> delete.bucket(bucket.name()).key(key));
+          } catch (S3Exception e) {
+            if (!S3Calls.hasCode(e, "NoSuchKey")) {
+              throw e;
+            }
+          }
+        });
   }
 
   @Override
   public void close() {
-    client.close();
+    calls.close();
   }
 
-  /** A connection that breaks must not look like an object that is too short. */
-  private static byte[] range(
-      GetObjectResponse response, AbortableInputStream body, long position, int bytes)
-      throws IOException {
-    String range = response.contentRange();
-    if (range == null || !range.startsWith("bytes " + position + "-")) {
-      body.abort();
-      throw new IllegalStateException(
-          "the answer has the range %s, expected one from byte %d".formatted(range, position));
-    }
-    long last = Long.parseLong(range.substring(range.indexOf('-') + 1, range.indexOf('/')));
-    var found = new byte[(int) Math.min(bytes, last - position + 1)];
-    try {
-      if (body.readNBytes(found, 0, found.length) < found.length) {
-        throw new IOException("the connection ended inside the answer");
+  private Range fetch(String name, long position, int bytes) throws ArchiveException {
+    var request =
+        GetObjectRequest.builder()
+            .bucket(bucket.name())
+            .key(bucket.keyOf(name))
+            .range("bytes=" + position + "-" + (position + bytes - 1))
+            .overrideConfiguration(calls.timeFor(bytes))
+            .build();
+    Optional<Range> range =
+        calls.call(
+            "read",
+            name,
+            s3 -> {
+              try {
+                return Optional.of(
+                    s3.getObject(request, (answer, body) -> read(answer, body, position, bytes)));
+              } catch (S3Exception e) {
+                if (S3Calls.hasCode(e, "NoSuchKey")) {
+                  return Optional.empty();
+                }
+                if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
+                  return Optional.of(new Range(new byte[0], 0));
+                }
+                throw e;
+              }
+            });
+    return range.orElseThrow(() -> ArchiveException.missing(name));
+  }
+
+  /**
+   * Only the store's own word makes an object too short: not a connection that breaks, nor the page
+   * of a proxy. Alibaba's OSS answers a range that passes the end with the whole object.
+   */
+  private static Range read(
+      GetObjectResponse answer, AbortableInputStream body, long position, int bytes) {
+    Matcher range = CONTENT_RANGE.matcher(Objects.toString(answer.contentRange(), ""));
+    boolean isRange = range.matches();
+    if (isRange || isWholeObject(answer)) {
+      long first = isRange ? Long.parseLong(range.group(1)) : 0;
+      long objectBytes = isRange ? Long.parseLong(range.group(2)) : answer.contentLength();
+      if (objectBytes < position + bytes) {
+        body.abort();
+        return new Range(new byte[0], objectBytes);
       }
-    } catch (IOException e) {
-      throw RetryableException.create(e.getMessage(), e);
+      if (first == position) {
+        return new Range(exactly(body, bytes), objectBytes);
+      }
     }
-    return found;
+    body.abort();
+    throw new IllegalStateException(
+        "the answer has the range %s, expected one from byte %d"
+            .formatted(answer.contentRange(), position));
   }
 
-  private static AwsCredentials credentials(S3Keys keys) {
-    return keys.sessionToken().isPresent()
-        ? AwsSessionCredentials.create(keys.id(), keys.secret(), keys.sessionToken().get())
-        : AwsBasicCredentials.create(keys.id(), keys.secret());
+  private static boolean isWholeObject(GetObjectResponse answer) {
+    return answer.contentRange() == null
+        && answer.contentLength() != null
+        && answer.eTag() != null
+        && !Objects.toString(answer.contentType(), "").startsWith("text/");
   }
 
-  private Duration timeFor(long bytes) {
-    return attemptTime.plusSeconds(bytes / LEAST_BYTES_PER_SECOND);
-  }
-
-  private String key(String name) {
-    return bucket.prefix() + ObjectNames.checked(name);
-  }
-
-  private static boolean hasCode(RuntimeException failure, String code) {
-    return failure instanceof S3Exception refusal
-        && code.equals(refusal.awsErrorDetails().errorCode());
-  }
-
-  /** The text of a refusal may repeat the credentials, so only its code is kept. */
-  private ArchiveException failed(String verb, String name, RuntimeException failure) {
-    String why =
-        failure instanceof S3Exception refusal
-            ? "it answers %d %s"
-                .formatted(
-                    refusal.statusCode(),
-                    Objects.toString(refusal.awsErrorDetails().errorCode(), ""))
-                .strip()
-            : Throwables.getRootCause(failure).toString();
-    return ArchiveException.unavailable(
-        "cannot %s s3://%s/%s at %s: %s"
-            .formatted(verb, bucket.name(), key(name), bucket.endpoint(), why));
+  private static byte[] exactly(AbortableInputStream body, int bytes) {
+    try {
+      var found = new byte[bytes];
+      ByteStreams.readFully(body, found);
+      // Closing the stream would download the rest.
+      if (body.read() >= 0) {
+        body.abort();
+      }
+      return found;
+    } catch (IOException e) {
+      throw RetryableException.create("the connection ended inside the answer", e);
+    }
   }
 }

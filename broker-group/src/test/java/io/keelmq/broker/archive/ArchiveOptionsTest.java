@@ -15,6 +15,7 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ArchiveOptionsTest {
   private static final String S3 = "archive.url=s3://old/a archive.s3.endpoint=http://127.0.0.1";
@@ -43,7 +45,7 @@ class ArchiveOptionsTest {
 
     assertEquals("file:///mnt/old", options.url());
     assertEquals(Optional.of(Duration.ofDays(2)), options.after());
-    assertInstanceOf(FileStore.class, options.store().get());
+    assertInstanceOf(TimedStore.class, options.store().get());
   }
 
   /** The JUnit extension has no SDK. */
@@ -103,10 +105,33 @@ class ArchiveOptionsTest {
         "archive.s3.endpoint=http://id:hunter2@127.0.0.1 | endpoint has a user or a password",
         S3 + " | expected AWS_ACCESS_KEY_ID in the environment",
         S3 + " archive.s3.style=dns | one of path, host",
-        S3 + " archive.s3.credentials=absent | expected a file that can be read"
+        S3 + " archive.s3.credentials=absent | there is no such file",
+        S3 + " archive.s3.role=pod | one of web-identity, container, instance",
+        S3 + " archive.s3.role=instance archive.s3.credentials=keys | unless archive.s3.role",
+        S3 + " archive.s3.role=web-identity | expected AWS_ROLE_ARN in the environment",
+        S3 + " archive.s3.role=container | expected AWS_CONTAINER_CREDENTIALS_FULL_URI or",
+        "archive.url=file:///old archive.s3.role=instance | unless archive.url begins with s3"
       })
   void saysWhatItExpected(String settings, String expected) {
     assertRefused(settings, expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "\uFEFFAWS_ACCESS_KEY_ID=id\r\nAWS_SECRET_ACCESS_KEY=a#b;/+=\r\n",
+        "AWS_ACCESS_KEY_ID=id\n\uFEFFAWS_SECRET_ACCESS_KEY=a#b;/+=",
+        "# AWS_ACCESS_KEY_ID=old\nAWS_ACCESS_KEY_ID=id # new\nAWS_SECRET_ACCESS_KEY=a#b;/+=\t#x",
+        "export AWS_ACCESS_KEY_ID=\"id\" # \"new\"\nexport AWS_SECRET_ACCESS_KEY='a#b;/+='  ",
+        "[a]\raws_access_key_id = id ; new\raws_secret_access_key = a#b;/+=\raws_session_token = # no",
+        "SET AWS_ACCESS_KEY_ID=id\n$Env:AWS_SECRET_ACCESS_KEY=\"a#b;/+=\"\nAWS_SESSION_TOKEN="
+      })
+  void readsCredentialsAsPeopleSaveThem(String text) throws IOException {
+    Path file = Files.writeString(folder.resolve("keys"), text);
+
+    assertEquals(
+        new S3Keys("id", "a#b;/+=", Optional.empty()),
+        S3Keys.source(Optional.of(file), Map.of()).get());
   }
 
   @Test
@@ -117,6 +142,10 @@ class ArchiveOptionsTest {
     assertRefused(S3 + " archive.s3.credentials=" + file, "expected AWS_SECRET_ACCESS_KEY in");
     Files.writeString(file, "aws_secret_access_key=hunter2\n[other]\naws_secret_access_key=x");
     assertRefused(S3 + " archive.s3.credentials=" + file, "sets AWS_SECRET_ACCESS_KEY twice");
+    Files.writeString(file, "AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=\"hunter2\n");
+    assertRefused(S3 + " archive.s3.credentials=" + file, "line 2: expected a closing quote");
+    Files.writeString(file, "AWS_SECRET_ACCESS_KEY=hunter2", StandardCharsets.UTF_16);
+    assertRefused(S3 + " archive.s3.credentials=" + file, "save the file as UTF-8");
   }
 
   private static void assertRefused(String settings, String expected) {

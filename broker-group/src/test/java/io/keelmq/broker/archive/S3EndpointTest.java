@@ -4,22 +4,30 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Lists;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.keelmq.server.Settings;
 import io.keelmq.server.tls.ServerCertificate;
 import io.keelmq.tls.Pem;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
@@ -38,6 +46,7 @@ class S3EndpointTest {
   @TempDir Path folder;
 
   private final List<String> requests = new CopyOnWriteArrayList<>();
+  private SSLContext tls;
   private HttpsServer server;
 
   @BeforeEach
@@ -55,7 +64,7 @@ class S3EndpointTest {
     }
     var managers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
     managers.init(keys, PASSWORD);
-    var tls = SSLContext.getInstance("TLS");
+    tls = SSLContext.getInstance("TLS");
     tls.init(managers.getKeyManagers(), null, null);
 
     server = HttpsServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -99,11 +108,67 @@ class S3EndpointTest {
     assertEquals(List.of(), requests);
   }
 
+  /** The socket's buffers are smaller than the object, so the client blocks in a write. */
+  @Test
+  void anUploadEndsIfTheStoreStopsReading() throws Exception {
+    String output = uploadTo("HTTP/1.1 100 Continue\r\n\r\n");
+
+    assertTrue(output.matches("(?s).*UNAVAILABLE .*(Timeout|closed).*"), output);
+  }
+
+  @Test
+  void anUploadThatIsRefusedBeforeItsBodyReportsTheCode() throws Exception {
+    String error = "<Error><Code>KMS.DisabledException</Code></Error>";
+
+    String output =
+        uploadTo(
+            "HTTP/1.1 400 Bad\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
+                .formatted(error.length(), error));
+
+    assertTrue(output.contains("it answers 400 KMS.DisabledException"), output);
+  }
+
+  /** Runs a {@link LargeUpload} against a store that reads the headers, answers, and freezes. */
+  private String uploadTo(String answer) throws Exception {
+    var connections = new CopyOnWriteArrayList<Socket>();
+    try (ServerSocket store = tls.getServerSocketFactory().createServerSocket()) {
+      store.setReceiveBufferSize(4_096);
+      store.bind(new InetSocketAddress("127.0.0.1", 0));
+      Thread.ofVirtual()
+          .start(() -> {
+            while (!store.isClosed()) {
+              try {
+                connections.add(store.accept());
+                var in = new InputStreamReader(connections.getLast().getInputStream(), UTF_8);
+                requests.add(
+                    new BufferedReader(in)
+                        .lines()
+                        .takeWhile(line -> !line.isEmpty())
+                        .collect(Collectors.joining("\n")));
+                connections.getLast().getOutputStream().write(answer.getBytes(UTF_8));
+              } catch (IOException | UncheckedIOException e) {
+                requests.add(e.toString());
+              }
+            }
+          });
+      return run(LargeUpload.class, List.of("https://localhost:" + store.getLocalPort()));
+    } finally {
+      for (Socket connection : connections) {
+        connection.close();
+      }
+    }
+  }
+
   /**
    * @param targets each a bucket and a style
    * @return what the client has printed
    */
   private String upload(String... targets) throws Exception {
+    return run(
+        Client.class, Lists.asList("https://localhost:" + server.getAddress().getPort(), targets));
+  }
+
+  private String run(Class<?> main, List<String> arguments) throws Exception {
     Files.writeString(
         folder.resolve("hosts"), "127.0.0.1 localhost bucket.localhost other.localhost\n");
     var command =
@@ -114,9 +179,8 @@ class S3EndpointTest {
                 "-Djdk.net.hosts.file=" + folder.resolve("hosts"),
                 "-Djavax.net.ssl.trustStore=" + folder.resolve("trusted"),
                 "--class-path=" + System.getProperty("java.class.path"),
-                Client.class.getName(),
-                "https://localhost:" + server.getAddress().getPort()));
-    command.addAll(List.of(targets));
+                main.getName()));
+    command.addAll(arguments);
     Path output = folder.resolve("output");
     var builder = new ProcessBuilder(command).redirectErrorStream(true);
     // It may name a proxy.
@@ -127,6 +191,20 @@ class S3EndpointTest {
       return Files.readString(output);
     } finally {
       client.destroyForcibly();
+    }
+  }
+
+  /** Its argument is the endpoint. */
+  static final class LargeUpload {
+
+    private LargeUpload() {}
+
+    public static void main(String[] arguments) {
+      try (ObjectStore store = S3UploadTest.open(arguments[0], Duration.ofSeconds(1))) {
+        store.put("g/a", new byte[S3Upload.PART_BYTES]);
+      } catch (ArchiveException e) {
+        System.out.println(e.kind() + " " + e.getMessage());
+      }
     }
   }
 

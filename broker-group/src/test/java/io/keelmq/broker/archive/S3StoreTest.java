@@ -100,12 +100,43 @@ class S3StoreTest {
   }
 
   @Test
+  void knowsAShortObjectThatOssSendsWhole() throws IOException {
+    answer = call -> sendWhole(call, S3Upload.CONTENT_TYPE, "abcd");
+
+    assertFails(Kind.DAMAGED, () -> store.get("g/a", 2, 3));
+    assertFails(Kind.DAMAGED, () -> store.get("g/a", 9, 3));
+    assertArrayEquals("abcd".getBytes(UTF_8), store.get("g/a", 0, 4));
+    assertEquals(4, store.size("g/a"));
+    assertFails(Kind.UNAVAILABLE, () -> store.get("g/a", 1, 2));
+  }
+
+  @Test
+  void takesNoPageOfAProxyForAShortObject() {
+    answer = call -> sendWhole(call, "text/html", "<html>log in</html>");
+    assertFails(Kind.UNAVAILABLE, () -> store.get("g/a", 100, 3));
+    answer = call -> send(call, 200, "ok");
+    assertFails(Kind.UNAVAILABLE, () -> store.get("g/a", 100, 3));
+  }
+
+  @Test
+  void readsTheSizeOfAnObject() throws IOException {
+    answer = call -> sendRange(call, "0-0/5000000000", "a");
+    assertEquals(5_000_000_000L, store.size("g/a"));
+    answer = call -> send(call, 416, "<Error><Code>InvalidRange</Code></Error>");
+    assertEquals(0, store.size("g/a"));
+    answer = call -> send(call, 404, "<Error><Code>NoSuchKey</Code></Error>");
+    assertFails(Kind.MISSING, () -> store.size("g/a"));
+    answer = call -> send(call, 404, "<Error><Code>NoSuchBucket</Code></Error>");
+    assertFails(Kind.UNAVAILABLE, () -> store.size("g/a"));
+  }
+
+  @Test
   void repeatsAnAnswerThatBreaksOffAndThenGivesUp() {
     answer = call -> sendRange(call, "2-4/9", "a");
 
     assertFails(Kind.UNAVAILABLE, () -> store.get("g/a", 2, 3));
 
-    assertEquals(S3Store.MAX_ATTEMPTS, requests.size());
+    assertEquals(S3Calls.MAX_ATTEMPTS, requests.size());
   }
 
   @Test
@@ -134,7 +165,7 @@ class S3StoreTest {
 
   private ObjectStore open(Duration attemptTime) {
     var endpoint = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
-    var keys = S3Keys.source(Optional.of(folder.resolve("keys")), Map.of());
+    var keys = new S3Identity.Keys(S3Keys.source(Optional.of(folder.resolve("keys")), Map.of()));
     return S3Store.open(
         new S3Bucket(endpoint, "us-east-1", true, "bucket", "prefix/", keys), attemptTime);
   }
@@ -142,6 +173,12 @@ class S3StoreTest {
   private static void sendRange(HttpExchange call, String range, String body) throws IOException {
     call.getResponseHeaders().add("Content-Range", "bytes " + range);
     send(call, 206, body);
+  }
+
+  private static void sendWhole(HttpExchange call, String type, String body) throws IOException {
+    call.getResponseHeaders().add("ETag", "\"tag\"");
+    call.getResponseHeaders().add("Content-Type", type);
+    send(call, 200, body);
   }
 
   private static void send(HttpExchange call, int status, String body) throws IOException {
