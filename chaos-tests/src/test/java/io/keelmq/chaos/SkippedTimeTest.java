@@ -266,6 +266,6 @@ class SkippedTimeTest {
 
   private static long retained(KeelClient client) {
     QueueState queue = client.admin().describeTopic("orders").getQueues(0);
-    return queue.getEndOffset() - queue.getFirstOffset();
+    return queue.getEndOffset() - queue.getFirstOffset() - queue.getExpired();
   }
 }

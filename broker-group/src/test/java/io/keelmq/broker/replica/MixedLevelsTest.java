@@ -15,6 +15,7 @@ import io.keelmq.broker.replica.datadir.Damage;
 import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
 import io.keelmq.broker.replica.datadir.UnusableFolderException;
 import io.keelmq.broker.state.codec.LogEntryBytes;
+import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.CommandLevels;
 import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
@@ -43,8 +44,11 @@ import io.keelmq.v1.log.AlterConsumerGroup;
 import io.keelmq.v1.log.ArchivedObject;
 import io.keelmq.v1.log.ChangeArchive;
 import io.keelmq.v1.log.GrantLeases;
+import io.keelmq.v1.log.KeepObjects;
 import io.keelmq.v1.log.LogCommand;
+import io.keelmq.v1.log.RecordStore;
 import io.keelmq.v1.log.SettleLeases;
+import io.keelmq.v1.log.StoreRecord;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -247,6 +251,37 @@ class MixedLevelsTest {
 
       cluster.commonState();
       assertEquals(1, cluster.replica("n3").archiveStatus().orElseThrow().getObjects());
+      assertTrue(cluster.fatal.isEmpty(), cluster.fatal::toString);
+    }
+  }
+
+  @Test
+  void usesLevelEightOnlyWhenAllReplicasSupportIt() throws Exception {
+    try (var cluster = new ReplicaCluster(folder, 3)) {
+      cluster.set(
+          "n3", options -> options.withVersion(new ReplicaVersion("1.1.0", new LevelRange(1, 7))));
+      cluster.begin().createTopic();
+      hearUntil(cluster, () -> cluster.leader().state().features().level() == 7);
+      cluster.send("lost");
+      StateView state = cluster.leader().state();
+      long topicId = state.topic(ReplicaCluster.TOPIC).orElseThrow().id();
+      List<LogCommand> commands =
+          List.of(
+              TestCommands.giveUp(topicId, 0, state.runs(topicId, 0, 0, 1)),
+              Commands.of(
+                  RecordStore.newBuilder().setRecord(StoreRecord.newBuilder().setMarker(7))),
+              Commands.of(KeepObjects.getDefaultInstance()));
+      proposesNone(cluster, commands);
+
+      cluster.close("n3");
+      cluster.set(
+          "n3", options -> options.withVersion(new ReplicaVersion("1.2.0", new LevelRange(1, 8))));
+      cluster.open("n3");
+      hearUntil(cluster, () -> cluster.leader().state().features().level() == 8);
+      commands.forEach(cluster::apply);
+
+      cluster.commonState();
+      assertEquals(1, cluster.replica("n3").state().holes(topicId, 0).count(0, 1));
       assertTrue(cluster.fatal.isEmpty(), cluster.fatal::toString);
     }
   }

@@ -83,7 +83,7 @@ class ChangedFilterTest {
                     grant.getWaitsList())
                 : grant);
 
-    String found = assertThrows(Violation.class, () -> play(2, false, fault)).getMessage();
+    String found = assertThrows(Violation.class, () -> play(3, false, fault)).getMessage();
 
     assertTrue(found.contains("(message group \"\"") && found.contains("before it has"), found);
   }

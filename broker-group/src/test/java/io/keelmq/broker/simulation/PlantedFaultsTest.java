@@ -49,6 +49,7 @@ class PlantedFaultsTest {
 
     Optional<Violation> found =
         switch (promise) {
+          case RESUMED_AFTER_RESTORE -> RestorePlay.find(promise, fault);
           case ONE_LEASE ->
               Runs.find(
                   promise.name(),
@@ -106,6 +107,7 @@ class PlantedFaultsTest {
       case NO_FINAL_ERRORS -> reportsOverloadAsFinal();
       case SENDS_END -> neverConfirmsRepeats();
       case MOVES_END -> neverListsMessageIds();
+      case RESUMED_AFTER_RESTORE -> RestorePlay.forgetsCommits();
     };
   }
 

@@ -70,6 +70,7 @@ class TimerFaultsTest {
   @Test
   void findsKeysThatHoldOnlyWithinAQueue() {
     assertFinds(
+        2,
         "must not be delivered",
         runs(run ->
             run.setTimerKey(
@@ -96,7 +97,12 @@ class TimerFaultsTest {
   }
 
   private void assertFinds(String text, Tampering planted) {
-    String found = play(1, planted).orElseThrow();
+    assertFinds(1, text, planted);
+  }
+
+  /** A fault can break several rules, and the seed decides which one comes first. */
+  private void assertFinds(long seed, String text, Tampering planted) {
+    String found = play(seed, planted).orElseThrow();
     assertTrue(found.contains(text), found);
   }
 

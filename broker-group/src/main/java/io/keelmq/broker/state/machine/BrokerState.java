@@ -257,12 +257,6 @@ public final class BrokerState {
             new Applied(applied.index(), applied.term(), applied.timeMillis(), tables.value())));
   }
 
-  /** Turns the rows of a backup into those of a new cluster, before any entry is applied. */
-  public static void beginNewCluster(Tables tables) {
-    Members.forgetAll(tables);
-    TimelineRow.markRestored(tables);
-  }
-
   /**
    * Applies one command.
    *

@@ -16,10 +16,7 @@ import io.keelmq.v1.log.FollowClocks;
 import java.util.ArrayList;
 import java.util.OptionalLong;
 
-/**
- * The row with the group's {@link Timeline}. A restore writes it at any feature level, but only to
- * set {@link Timeline#restored}, which decides nothing below the level. Stateless.
- */
+/** The row with the group's {@link Timeline}. Stateless. */
 public final class TimelineRow {
 
   private TimelineRow() {}

@@ -36,6 +36,11 @@ public final class OffsetReader implements Member {
   private final String name;
   private final Subscription group;
   private final Set<Integer> committedQueues = new HashSet<>();
+
+  /** The offsets that it has reached, if it keeps them itself. */
+  private final Map<Integer, Long> own = new TreeMap<>();
+
+  private boolean keepsOffsets;
   private boolean joined;
   private boolean reading;
   private int visits;
@@ -44,6 +49,12 @@ public final class OffsetReader implements Member {
     this.client = client;
     this.name = name;
     this.group = group;
+  }
+
+  /** Lets it continue at its own offsets instead of the committed ones. */
+  public OffsetReader keepingOffsets() {
+    keepsOffsets = true;
+    return this;
   }
 
   @Override
@@ -92,6 +103,9 @@ public final class OffsetReader implements Member {
       committed.getOffsetsList().stream()
           .filter(offset -> offset.getQueue() == queue)
           .forEach(offset -> start.getFromBuilder().setOffset(offset.getOffset()));
+      if (own.containsKey(queue)) {
+        start.getFromBuilder().setOffset(own.get(queue));
+      }
     }
     var events = new ArrayList<ReadResponse>();
     client.call(
@@ -130,6 +144,9 @@ public final class OffsetReader implements Member {
     }
     client.model().received(new Received(group, "", 1, places));
     places.keySet().forEach(message -> client.model().processed(group, message));
+    if (keepsOffsets) {
+      own.putAll(next);
+    }
     commit(brokerGroup, next, places.keySet());
   }
 

@@ -211,7 +211,10 @@ final class ClockPlay {
   }
 
   private void checkDeleted(long topicId) {
-    for (; deleted < group.view.bounds(topicId, 0).firstOffset(); deleted++) {
+    long firstOffset = group.view.bounds(topicId, 0).firstOffset();
+    for (long all = group.view.holes(topicId, 0).countOutside(0, firstOffset);
+        deleted < all;
+        deleted++) {
       promise.deleted(storedMillis.remove(), RETENTION);
     }
   }

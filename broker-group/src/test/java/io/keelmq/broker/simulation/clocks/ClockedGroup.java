@@ -93,7 +93,7 @@ final class ClockedGroup {
 
   void restore() {
     world.note("operator", "restores the group");
-    BrokerState.beginNewCluster(tables);
+    BrokerState.beginNewCluster(tables, 0, () -> {});
   }
 
   void propose(LogCommand command, Consumer<ProposalOutcome> done) {

@@ -5,6 +5,7 @@ import io.keelmq.broker.simulation.oracle.Model;
 import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.Network;
 import io.keelmq.broker.simulation.world.World;
+import io.keelmq.broker.state.machine.StateView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +20,20 @@ public final class Cluster {
   private static final int REPLICAS = 3;
   private static final long DOWN_MILLIS = 5_000;
 
+  /** A backup of all broker groups at one moment. */
+  public static final class Backup {
+    private final List<RaftGroup.Saved> groups;
+    private final Model.Moment moment;
+
+    private Backup(List<RaftGroup.Saved> groups, Model.Moment moment) {
+      this.groups = groups;
+      this.moment = moment;
+    }
+  }
+
   private final World world;
+  private final Model model;
+  private final Tampering tampering;
   private final Network network;
   private final SimulatedArchive archive;
   private final NameServers nameServers = new NameServers();
@@ -32,6 +46,8 @@ public final class Cluster {
    */
   public Cluster(World world, int brokerCount, int groupCount, Model model, Tampering tampering) {
     this.world = world;
+    this.model = model;
+    this.tampering = tampering;
     this.archive = new SimulatedArchive(world);
     this.network = new Network(world, tampering::message);
     for (int number = 0; number < brokerCount; number++) {
@@ -129,5 +145,29 @@ public final class Cluster {
       groups.forEach(RaftGroup::replaceLostLeader);
       world.after(world.upToMillis(DOWN_MILLIS), broker::start);
     }
+  }
+
+  public Backup backUp() {
+    return new Backup(groups.stream().map(RaftGroup::save).toList(), model.moment());
+  }
+
+  /** Replaces the cluster by a new one at the same addresses. No broker may be down. */
+  public void restore(Backup backup) {
+    brokers.forEach(Broker::crash);
+    for (int number = 0; number < groups.size(); number++) {
+      groups
+          .get(number)
+          .restore(
+              backup.groups.get(number),
+              rows -> tampering.restore(rows, world.wallClock().toEpochMilli()));
+    }
+    model.restored(backup.moment);
+    brokers.forEach(Broker::start);
+    groups.forEach(RaftGroup::elect);
+  }
+
+  /** The newest state of each broker group. */
+  public List<StateView> states() {
+    return groups.stream().map(group -> group.foremost().state()).toList();
   }
 }

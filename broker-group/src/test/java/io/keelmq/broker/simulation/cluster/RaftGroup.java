@@ -6,13 +6,16 @@ import io.keelmq.broker.simulation.world.Host;
 import io.keelmq.broker.simulation.world.Lane;
 import io.keelmq.broker.simulation.world.World;
 import io.keelmq.broker.state.model.LevelRange;
+import io.keelmq.broker.state.testing.MapTables;
 import io.keelmq.broker.state.testing.TestCommands;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * A model of Raft: one log of committed entries, which all replicas apply at their own pace. A
@@ -40,6 +43,9 @@ final class RaftGroup {
       return new Proposed(term, timeMillis, proposal, content, false);
     }
   }
+
+  /** A backup: the rows of a replica, and the entries that it has applied. */
+  record Saved(MapTables rows, List<Entry> log) {}
 
   private final World world;
   private final String name;
@@ -166,6 +172,27 @@ final class RaftGroup {
     uncommitted.forEach(entry -> commit(entry.inherited()));
     uncommitted.clear();
     commit(new Elected(term, winner.node()));
+  }
+
+  /** The replica that has applied most. */
+  SimulatedReplica foremost() {
+    return Collections.max(replicas, Comparator.comparingLong(SimulatedReplica::appliedIndex));
+  }
+
+  Saved save() {
+    SimulatedReplica source = foremost();
+    return new Saved(source.copyOfRows(), List.copyOf(log.subList(0, (int) source.appliedIndex())));
+  }
+
+  /** Continues from a backup. All brokers are down, and the caller then starts an election. */
+  void restore(Saved saved, Consumer<MapTables> beginNewCluster) {
+    world.note(name, "is restored to entry " + saved.log().size());
+    uncommitted.clear();
+    log.clear();
+    log.addAll(saved.log());
+    MapTables rows = saved.rows().copy();
+    beginNewCluster.accept(rows);
+    replicas.forEach(replica -> replica.restore(rows, log.size()));
   }
 
   void replaceLostLeader() {

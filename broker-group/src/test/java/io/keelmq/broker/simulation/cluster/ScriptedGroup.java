@@ -142,6 +142,18 @@ public final class ScriptedGroup {
     return this;
   }
 
+  /** Lets each queue continue after a gap, as a restore does. Returns the size of all gaps. */
+  public long restore() {
+    step(() -> raft.replicas().forEach(SimulatedReplica::beginNewCluster));
+    return state().gapOffsets();
+  }
+
+  /** Gives up the run that has an offset of a topic's first queue. */
+  public void giveUp(String topic, long offset) {
+    long topicId = state().topic(topic).orElseThrow().id();
+    apply(TestCommands.giveUp(topicId, 0, state().runs(topicId, 0, offset, 1)));
+  }
+
   /** Copies the bytes of a stored or pending run to the end of the log and frees the old ones. */
   public void relocate(StoredRun run, List<RunKey> runs, List<HeldKey> held) {
     ByteBuffer entry = raft.replicas().get(0).log().entry(run.logIndex()).orElseThrow();

@@ -333,6 +333,28 @@ final class SimulatedReplica implements Replica {
     listeners.add(listener);
   }
 
+  long appliedIndex() {
+    return appliedIndex;
+  }
+
+  MapTables copyOfRows() {
+    return tables.copy();
+  }
+
+  /** Call it while the broker is down. */
+  void restore(MapTables rows, long index) {
+    tables.replaceWith(rows);
+    appliedIndex = index;
+    leadership = leaderless(leadership.term());
+    stored.ifPresent(model -> model.restored(index));
+  }
+
+  /** Continues as if the rows had been restored, in a broker that has served no consumer yet. */
+  void beginNewCluster() {
+    tampering.restore(tables, 0);
+    state = new BrokerState(tables, changes);
+  }
+
   int rowsRead() {
     return tables.reads();
   }

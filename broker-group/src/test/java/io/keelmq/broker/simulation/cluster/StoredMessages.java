@@ -24,6 +24,10 @@ final class StoredMessages {
     this.model = model;
   }
 
+  void restored(long index) {
+    reportedIndex = index;
+  }
+
   void applied(long index, FakeEntry entry, Outcome outcome) {
     if (index <= reportedIndex) {
       return;

@@ -24,12 +24,21 @@ public final class Model {
 
   static final long NEVER = Long.MAX_VALUE;
 
+  /**
+   * The moment of a backup.
+   *
+   * @param storedMessages how many were stored until then
+   * @param committedMessages the commits of all groups had passed the first so many of them
+   */
+  public record Moment(long storedMessages, long committedMessages) {}
+
   private final Map<Promise, Check> checks = new EnumMap<>(Promise.class);
   private final Map<String, Sent> messages = new HashMap<>();
   final List<ModelTopic> topics = new ArrayList<>();
   final List<Subscription> subscriptions = new ArrayList<>();
   private long clock;
   private long storedMessages;
+  private long committedMessages;
 
   public Model(Set<Promise> promises) {
     promises.forEach(promise -> checks.put(promise, promise.newCheck()));
@@ -122,6 +131,28 @@ public final class Model {
     judge(check -> check.stored(message, place));
     message.place = Optional.of(place);
     message.storedNumber = ++storedMessages;
+    message.isUndone = false;
+  }
+
+  /** No consumer group has a lag. */
+  public void allCommitted() {
+    committedMessages = storedMessages;
+  }
+
+  public Moment moment() {
+    return new Moment(storedMessages, committedMessages);
+  }
+
+  /** The cluster is back at a backup, and has lost the later messages. */
+  public void restored(Moment backup) {
+
+    committedMessages = backup.committedMessages();
+    topics.forEach(topic ->
+        topic.messages.forEach(message -> {
+          message.isUndone |= message.storedNumber > backup.storedMessages();
+          message.isCommittedInBackup =
+              message.storedNumber > 0 && message.storedNumber <= backup.committedMessages();
+        }));
   }
 
   /** The history says that a pending message is never delivered. */

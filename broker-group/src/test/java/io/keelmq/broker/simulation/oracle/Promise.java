@@ -17,7 +17,8 @@ public enum Promise {
   MOVES_END,
   OTHERS_PASS_HELD,
   NOTHING_LOST,
-  MISSED_IS_COUNTED;
+  MISSED_IS_COUNTED,
+  RESUMED_AFTER_RESTORE;
 
   Check newCheck() {
     return switch (this) {
@@ -37,6 +38,7 @@ public enum Promise {
       case OTHERS_PASS_HELD -> new OthersPassHeld();
       case NOTHING_LOST -> new NothingLost();
       case MISSED_IS_COUNTED -> new MissedIsCounted();
+      case RESUMED_AFTER_RESTORE -> new ResumedAfterRestore();
     };
   }
 }

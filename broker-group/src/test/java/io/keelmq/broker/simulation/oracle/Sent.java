@@ -29,6 +29,12 @@ public final class Sent {
   final List<Effect.Ending> endings = new ArrayList<>();
   boolean purged;
 
+  /** A restore has lost it, and its producer has not stored it again. */
+  boolean isUndone;
+
+  /** All groups had committed it in the backup from which the cluster was last restored. */
+  boolean isCommittedInBackup;
+
   /** Whether its producer does not repeat it, so that it may never be stored. */
   boolean isSentOnce;
 

@@ -144,7 +144,9 @@ public final class Subscription {
 
   /** Whether the group must get the message, once it is stored. */
   boolean isOwed(Sent message) {
-    return !message.purged && (!settings.fromLatest() || message.sentAt > startedAt);
+    return !message.purged
+        && !message.isUndone
+        && (!settings.fromLatest() || message.sentAt > startedAt);
   }
 
   /** Whether the group must not get the message. */

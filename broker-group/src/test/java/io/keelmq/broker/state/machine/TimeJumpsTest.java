@@ -87,7 +87,7 @@ class TimeJumpsTest {
   void aShortJumpOfARestoredGroupWaitsToo() {
     send();
     pass(RETENTION - 10 * MINUTE);
-    BrokerState.beginNewCluster(script.tables);
+    script.restoreAfter(0);
 
     restartAfter(HOUR);
 
@@ -375,8 +375,7 @@ class TimeJumpsTest {
   }
 
   private long retained() {
-    var bounds = script.view.bounds(topicId(), 0);
-    return bounds.endOffset() - bounds.firstOffset();
+    return script.view.countMessages(topicId(), 0, 0, Long.MAX_VALUE);
   }
 
   private static List<StoredMessageId> ids(StateScript group) {

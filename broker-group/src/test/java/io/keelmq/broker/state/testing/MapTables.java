@@ -46,6 +46,14 @@ public final class MapTables implements Tables {
     return copy;
   }
 
+  /** Replaces all rows, as the installation of a snapshot does. */
+  public void replaceWith(MapTables other) {
+    for (Table table : Table.values()) {
+      List.copyOf(tables.get(table).keySet()).forEach(key -> delete(table, key));
+      other.tables.get(table).forEach((key, value) -> put(table, key, value));
+    }
+  }
+
   /** The number of puts and deletes so far. */
   public int changes() {
     return changes;

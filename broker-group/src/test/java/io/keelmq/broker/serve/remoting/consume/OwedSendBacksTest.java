@@ -70,6 +70,20 @@ class OwedSendBacksTest {
   }
 
   @Test
+  void itSendsBackNoOffsetOfAGap() {
+    long afterGap = 1L << 33;
+    LongStream.rangeClosed(0, OwedSendBacks.MAX_OFFSETS).forEach(this::sendBack);
+    sendBack(afterGap);
+    leader = CompletableFuture.completedFuture(null);
+
+    commit(0, afterGap + 1);
+    commit(0, afterGap + 1);
+
+    assertEquals(Map.of(0, afterGap + 1), committed);
+    assertEquals(OwedSendBacks.MAX_OFFSETS + 2, sentBack.size());
+  }
+
+  @Test
   void tooManyQueuesAreRefusedAndNoDebtIsForgotten() {
     sendBack(3);
     for (int i = 1; i <= OwedSendBacks.MAX_QUEUES; i++) {
