@@ -89,10 +89,15 @@ class ArchitectureTest {
           broker.replica                broker.replica.snapshot broker.state.machine
           broker.replica                broker.state.model broker.state.store common failpoint
           broker.replica                broker.state.codec raftlog raftlog.disk server server.tls v1
-          broker.replica                broker.replica.archive
+          broker.replica                broker.replica.archive broker.replica.backup
           broker.replica.archive        broker broker.archive broker.memory broker.replica.retention
           broker.replica.archive        broker.state.codec broker.state.machine broker.state.model
           broker.replica.archive        broker.state.rows broker.state.table failpoint raftlog server v1
+          broker.replica.backup         broker broker.archive broker.memory broker.replica.archive
+          broker.replica.backup         broker.replica.datadir broker.replica.retention
+          broker.replica.backup         broker.replica.snapshot broker.state.machine broker.state.model
+          broker.replica.backup         broker.state.rows broker.state.store broker.state.table
+          broker.replica.backup         common server v1
           broker.replica.datadir        broker broker.state.model broker.state.store common
           broker.replica.datadir        failpoint raftlog raftlog.disk server
           broker.replica.jraft          access broker broker.memory broker.replica.datadir
@@ -342,6 +347,7 @@ class ArchitectureTest {
           "broker.app.BrokerMain",
           "nameserver.NameServerMain",
           "broker.replica.RestoredFolders",
+          "broker.replica.backup.BackupCheck",
           // Its factories for tests choose it too.
           "edge.guard.EdgeSecurity",
           // It ends the process, whatever has become of the servers in it.

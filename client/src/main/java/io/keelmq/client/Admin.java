@@ -40,6 +40,7 @@ import io.keelmq.v1.FinishDeadLettersResponse;
 import io.keelmq.v1.GiveUpMessagesRequest;
 import io.keelmq.v1.GiveUpMessagesResponse;
 import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.KeepBackupRequest;
 import io.keelmq.v1.ListAccessRequest;
 import io.keelmq.v1.ListBrokerGroupsRequest;
 import io.keelmq.v1.ListConnectionsRequest;
@@ -634,6 +635,17 @@ public final class Admin {
       throws IOException {
     return new BackupDownload(folder, Optional.of(BackupBase.read(base)), InstantSource.system())
         .from(core.channels().of(group, clientAddress), limit);
+  }
+
+  /**
+   * Keeps the objects of a backup in the archive's store, or lets them go. The methods {@code
+   * backup} keep none by themselves, so call this before and after them, as the request describes.
+   *
+   * @param group empty: the first one
+   */
+  public void keepBackup(String group, KeepBackupRequest request) {
+    core.calls()
+        .await(ArchiveGrpc.getKeepBackupMethod(), request, Calls.Repeat.QUERY, group, timeout);
   }
 
   /**

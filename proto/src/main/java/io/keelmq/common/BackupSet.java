@@ -77,7 +77,7 @@ public record BackupSet(List<Part> parts) {
       return List.of(backup);
     }
     var folders = new ArrayList<Path>();
-    for (Part listed : BackupManifest.read(backup, FORMAT, BackupSet::parse).parts()) {
+    for (Part listed : BackupManifest.read(backup, List.of(FORMAT), BackupSet::parse).parts()) {
       Path folder = folder(backup, listed.brokerGroup());
       Part found = Part.of(BackupManifest.read(folder));
       if (!found.equals(listed)) {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -72,6 +73,52 @@ class BackupManifestTest {
   }
 
   @Test
+  void hasTheGoldenFormatWithAnArchive(@TempDir Path golden) throws IOException {
+    var archive =
+        new BackupArchive(
+            Map.of(
+                "archive.url", "s3://messages/prod", "archive.s3.endpoint", "https://s3.example"),
+            "5c-1",
+            1_792_592_000_000L,
+            1_791_000_000_000L);
+    var object =
+        new Entry("archive/c1/g0/000000000004-9-00000000000000ff.keel", 9_100, 7, Optional.empty());
+    BackupManifest expected = manifest.with(archive, List.of(object));
+    Files.copy(
+        Path.of("src/test/resources/golden/backup-manifest-2.txt"),
+        golden.resolve(BackupManifest.NAME));
+
+    expected.write(backup);
+
+    assertEquals(
+        Files.readString(golden.resolve(BackupManifest.NAME)),
+        Files.readString(backup.resolve(BackupManifest.NAME)));
+    assertEquals(expected, BackupManifest.read(golden));
+  }
+
+  @Test
+  void keepsAFolderWithSpacesAndTheLackOfAHold() throws IOException {
+    var archive =
+        new BackupArchive(
+            Map.of("archive.url", "file:///mnt/old messages=1"),
+            "",
+            0,
+            BackupArchive.NOT_INHERITED);
+
+    manifest.with(archive, List.of()).write(backup);
+
+    assertEquals(Optional.of(archive), BackupManifest.read(backup).archive());
+  }
+
+  @Test
+  void cannotChooseCredentials() {
+    for (String key : List.of("archive.s3.credentials", "archive.s3.role")) {
+      assertThrows(
+          IllegalArgumentException.class, () -> new BackupArchive(Map.of(key, "x"), "", 0, 0));
+    }
+  }
+
+  @Test
   void findsAFlippedBit() throws IOException {
     byte[] bytes = Files.readAllBytes(backup.resolve(SEGMENT));
     bytes[299_999] ^= 1;
@@ -108,7 +155,7 @@ class BackupManifestTest {
   @Test
   void refusesAnotherFormat() throws IOException {
     Path file = backup.resolve(BackupManifest.NAME);
-    Files.writeString(file, Files.readString(file).replace("keelmq-backup 1", "keelmq-backup 2"));
+    Files.writeString(file, Files.readString(file).replace("keelmq-backup 1", "keelmq-backup 3"));
 
     var failure = assertThrows(DamagedBackupException.class, () -> BackupManifest.read(backup));
 
@@ -124,7 +171,15 @@ class BackupManifestTest {
 
   @Test
   void refusesNamesThatLeadOutOfTheFolder() {
-    for (String name : List.of("../about", "db/../../x", "/etc/passwd", "log/x.seg", "db/..")) {
+    for (String name :
+        List.of(
+            "../about",
+            "db/../../x",
+            "/etc/passwd",
+            "log/x.seg",
+            "db/..",
+            "archive/../../x",
+            "archive/c/g/..")) {
       assertThrows(
           IllegalArgumentException.class, () -> new Entry(name, 1, 1, Optional.empty()), name);
     }

@@ -63,9 +63,12 @@ public final class RecoveredFolders implements ClusterRecovery {
       }
       List<ReplayedBackup> backups = replay(chosen, layout);
       List<Survived> survived = backups.stream().map(ReplayedBackup::survived).toList();
-      consent.accept(survived);
       RestoredFolders.restoreInto(
-          backups.stream().map(ReplayedBackup::folder).toList(), target, clusterId, layout);
+          backups.stream().map(ReplayedBackup::folder).toList(),
+          target,
+          clusterId,
+          layout,
+          () -> consent.accept(survived));
       return survived;
     } catch (UnusableFolderException
         | UnsupportedLevelException

@@ -2,6 +2,7 @@ package io.keelmq.broker.replica;
 
 import io.keelmq.broker.ReplicaControl.Member;
 import io.keelmq.broker.ReplicaControl.Plan;
+import io.keelmq.broker.replica.backup.ObjectsOfBackups;
 import io.keelmq.broker.replica.datadir.SnapshotFile;
 import io.keelmq.broker.replica.datadir.UnsupportedLevelException;
 import io.keelmq.broker.replica.retention.RowLedger;
@@ -141,7 +142,7 @@ record ReplayedBackup(Path folder, SavedCatalogue catalogue, Survived survived) 
   private static void requireSupported(Features features, SurvivingReplica replica) {
     if (features.level() > LevelRange.NEWEST) {
       UnsupportedLevelException.require(
-          RestoredFolders.VERSION, features, "data folder " + replica.folder());
+          ObjectsOfBackups.VERSION, features, "data folder " + replica.folder());
     }
   }
 

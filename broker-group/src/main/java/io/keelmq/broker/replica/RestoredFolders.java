@@ -8,7 +8,8 @@ import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.keelmq.broker.ReplicaControl;
 import io.keelmq.broker.ReplicaControl.Plan;
-import io.keelmq.broker.ReplicaVersion;
+import io.keelmq.broker.replica.backup.ObjectsOfBackups;
+import io.keelmq.broker.replica.backup.RestoredArchive;
 import io.keelmq.broker.replica.datadir.BrokerFolder;
 import io.keelmq.broker.replica.datadir.IdentityFile;
 import io.keelmq.broker.replica.datadir.ReplicaIdentity;
@@ -22,10 +23,10 @@ import io.keelmq.broker.replica.snapshot.SnapshotInfo;
 import io.keelmq.broker.state.machine.BrokerState;
 import io.keelmq.broker.state.machine.StateView;
 import io.keelmq.broker.state.model.Features;
-import io.keelmq.broker.state.model.LevelRange;
 import io.keelmq.broker.state.model.Names;
 import io.keelmq.broker.state.store.RocksTables;
 import io.keelmq.common.BackupManifest;
+import io.keelmq.common.BackupObjects.Report;
 import io.keelmq.common.BackupRestorer;
 import io.keelmq.common.BackupSet;
 import io.keelmq.common.DamagedBackupException;
@@ -57,42 +58,51 @@ import java.util.stream.Stream;
  */
 public final class RestoredFolders implements BackupRestorer {
 
-  static final ReplicaVersion VERSION =
-      new ReplicaVersion("of this tool", LevelRange.OF_THIS_VERSION);
-
   private static final String WORK = "restoring.tmp";
+  private static final String STORE = "store";
   private static final String ROWS = "rows";
   private static final Disk DISK = new RealDisk();
 
-  /** The backup of one broker group, and its members in the new cluster. */
-  private record Source(Path folder, BackupManifest manifest, Plan plan) {}
+  /**
+   * The backup of one broker group, and its members in the new cluster.
+   *
+   * @param flaws of the objects that it contains
+   */
+  private record Source(Path folder, BackupManifest manifest, Plan plan, List<String> flaws) {}
 
   @Override
   public void restore(List<Path> backups, Path target, String clusterId, Layout layout)
       throws IOException {
     RaftProperties.ensure();
     requireEmpty(target);
-    restoreInto(backups, target, clusterId, layout);
+    restoreInto(backups, target, clusterId, layout, () -> {});
   }
 
-  /** As {@link #restore}, but the target may have the caller's temporary files. */
-  static void restoreInto(List<Path> backups, Path target, String clusterId, Layout layout)
+  /**
+   * As {@link #restore}, but the target may have the caller's temporary files.
+   *
+   * @param consent runs after all checks, and throws to cancel
+   */
+  static void restoreInto(
+      List<Path> backups, Path target, String clusterId, Layout layout, Runnable consent)
       throws IOException {
     Map<String, Source> sources = sources(backups, clusterId, layout);
     Files.createDirectories(target);
     Path work = target.resolve(WORK);
     try {
-      var features = new TreeMap<String, Features>();
       var saved = new ArrayList<SavedCatalogue>();
       for (Source source : sources.values()) {
-        saved.add(withoutMembers(source, work.resolve(source.plan().brokerGroup()), features));
+        saved.add(copyRows(source, work.resolve(source.plan().brokerGroup())));
       }
       List<String> groups = SavedCatalogue.toRestore(saved, layout.without());
       requireUsed(layout, sources);
+      requireObjects(groups.stream().map(sources::get).toList(), layout.archive());
+      consent.run();
       // The first group comes last, so that an interrupted restore does not start as a cluster.
       for (int number = groups.size() - 1; number >= 0; number--) {
         String group = groups.get(number);
         Source source = sources.get(group);
+        Features features = beginNewCluster(source, work.resolve(group), layout.archive());
         for (ReplicaControl.Member member : source.plan().members()) {
           Path data = target.resolve(member.node());
           Path folder = number == 0 ? data : newFolderOfGroup(data, group);
@@ -100,7 +110,7 @@ public final class RestoredFolders implements BackupRestorer {
               source.manifest(),
               source.folder(),
               work.resolve(group).resolve(ROWS),
-              features.get(group),
+              features,
               source.plan(),
               member.node(),
               folder);
@@ -122,8 +132,9 @@ public final class RestoredFolders implements BackupRestorer {
         String group = manifest.brokerGroup();
         if (!layout.without().contains(group)) {
           requireFits(folder, manifest, sources.values());
-          requireSound(folder, manifest);
-          sources.put(group, new Source(folder, manifest, plan(clusterId, group, layout)));
+          RestoredArchive.requireStore(manifest, layout.archive().store());
+          List<String> flaws = requireSound(folder, manifest);
+          sources.put(group, new Source(folder, manifest, plan(clusterId, group, layout), flaws));
         }
       }
     }
@@ -145,16 +156,41 @@ public final class RestoredFolders implements BackupRestorer {
     }
   }
 
-  private static void requireSound(Path backup, BackupManifest manifest) throws IOException {
+  /** Returns the flaws of contained objects, which cost only their own messages. */
+  private static List<String> requireSound(Path backup, BackupManifest manifest)
+      throws IOException {
     if (!Names.isBrokerGroup(manifest.brokerGroup())) {
       throw new DamagedBackupException(
           "%s: \"%s\" is not a valid name of a broker group"
               .formatted(backup, manifest.brokerGroup()));
     }
     List<String> flaws = manifest.flaws(backup);
-    if (!flaws.isEmpty()) {
+    Optional<String> fatal =
+        flaws.stream().filter(flaw -> !BackupManifest.isOfObject(flaw)).findFirst();
+    if (fatal.isPresent()) {
       throw new DamagedBackupException(
-          "%s is damaged in %d places, first: %s".formatted(backup, flaws.size(), flaws.get(0)));
+          "%s is damaged in %d places, first: %s".formatted(backup, flaws.size(), fatal.get()));
+    }
+    return flaws;
+  }
+
+  /** Reports on all groups before it fails. */
+  private static void requireObjects(List<Source> sources, ArchiveUse use) throws IOException {
+    long missing = 0;
+    for (Source source : sources) {
+      Report report =
+          new ObjectsOfBackups()
+              .check(
+                  source.folder(), source.manifest(), source.flaws(), use.store(), true, _ -> {});
+      if (report.needs().objects() > 0) {
+        use.reports().accept(report);
+      }
+      missing += report.loss().getMessages();
+    }
+    if (missing > 0 && !use.allowsMissing()) {
+      throw new DamagedBackupException(
+          "%d archived messages were not found: repair the store, name it with --store, or go on without them with --allow-missing"
+              .formatted(missing));
     }
   }
 
@@ -237,23 +273,32 @@ public final class RestoredFolders implements BackupRestorer {
     }
   }
 
-  /**
-   * Writes the rows of the backup, without those of the old cluster's members, to {@link #ROWS} in
-   * the folder {@code work}.
-   */
-  private static SavedCatalogue withoutMembers(
-      Source source, Path work, Map<String, Features> features) throws IOException {
+  /** Makes a store with the rows of the backup, at {@link #STORE} in the folder {@code work}. */
+  private static SavedCatalogue copyRows(Source source, Path work) throws IOException {
     // Refuses a newer feature level before its rows are read.
     about(source.manifest(), source.folder());
     Path copy = Files.createDirectories(work.resolve("copy"));
     copyFiles(source.folder().resolve(SnapshotFile.ROWS), copy);
-    try (RocksTables tables = RocksTables.open(work.resolve("store"))) {
+    try (RocksTables tables = RocksTables.open(work.resolve(STORE))) {
       tables.restore(copy);
+      return SavedCatalogue.of(source.plan().brokerGroup(), new StateView(tables.committed()));
+    }
+  }
+
+  /**
+   * Writes the first rows of the new cluster to {@link #ROWS} in the folder {@code work}.
+   *
+   * @return the features that they use
+   */
+  private static Features beginNewCluster(Source source, Path work, ArchiveUse archive)
+      throws IOException {
+    try (RocksTables tables = RocksTables.open(work.resolve(STORE))) {
+      new RestoredArchive(source.folder(), source.manifest(), tables)
+          .prepare(source.plan().clusterId(), archive.store());
       BrokerState.beginNewCluster(tables, Scheduler.SYSTEM.wall().millis(), tables::commit);
       tables.commit();
       tables.checkpoint(work.resolve(ROWS));
-      features.put(source.plan().brokerGroup(), new StateView(tables.committed()).features());
-      return SavedCatalogue.of(source.plan().brokerGroup(), new StateView(tables.committed()));
+      return new StateView(tables.committed()).features();
     }
   }
 
@@ -315,7 +360,8 @@ public final class RestoredFolders implements BackupRestorer {
               .formatted(
                   backup, manifest.brokerGroup(), manifest.index(), old.group(), old.index()));
     }
-    UnsupportedLevelException.require(VERSION, old.features(), "the backup " + backup);
+    UnsupportedLevelException.require(
+        ObjectsOfBackups.VERSION, old.features(), "the backup " + backup);
     return old;
   }
 

@@ -3,12 +3,10 @@ package io.keelmq.client.admin;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.common.BackupManifest.Entry;
 import io.keelmq.common.DamagedBackupException;
-import io.keelmq.common.Fsync;
 import io.keelmq.v1.CopySnapshotRequest;
 import io.keelmq.v1.SnapshotFile;
 import io.keelmq.v1.SnapshotHeader;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -38,14 +36,10 @@ public final class BackupBase {
    */
   public static BackupBase read(Path folder) throws IOException {
     var base = new BackupBase(folder, BackupManifest.read(folder));
-    for (Entry file : base.manifest.files()) {
-      Path path = folder.resolve(file.name());
-      if (base.files.size() < MAX_FILES
-          && Files.isRegularFile(path)
-          && Files.size(path) == file.bytes()) {
-        base.files.put(file.name(), file);
-      }
-    }
+    base.manifest.presentFiles(folder).values().stream()
+        .filter(file -> !file.isObject())
+        .limit(MAX_FILES)
+        .forEach(file -> base.files.put(file.name(), file));
     return base;
   }
 
@@ -93,14 +87,7 @@ public final class BackupBase {
     if (file == null) {
       throw new DamagedBackupException("the replica left out " + name + ", which the base lacks");
     }
-    Path target = backup.resolve(name);
-    try {
-      Files.createLink(target, folder.resolve(name));
-    } catch (IOException | UnsupportedOperationException e) {
-      // The backups are on two file systems, or on one without hard links.
-      Files.copy(folder.resolve(name), target);
-      Fsync.force(target);
-    }
+    BackupManifest.share(folder.resolve(name), backup.resolve(name));
     return file;
   }
 }

@@ -52,6 +52,11 @@ public final class Remains {
     return remains;
   }
 
+  /** The same object as the store and the reader know it. */
+  public static ArchiveObject inStore(ArchivedObject object) {
+    return ObjectList.inStore(object);
+  }
+
   /** All names in the folder of an object. */
   public static List<String> neighbours(ObjectStore store, ArchivedObject object)
       throws ArchiveException {

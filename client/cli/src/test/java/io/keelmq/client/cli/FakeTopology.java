@@ -8,9 +8,12 @@ import io.keelmq.client.cli.base.Topology;
 import io.keelmq.client.doctor.Examination;
 import io.keelmq.client.doctor.Observation;
 import io.keelmq.common.BackupManifest;
+import io.keelmq.testing.GoldenBackup;
+import io.keelmq.v1.ArchiveStatus;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.BrokerGroupRoute;
 import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.KeepBackupRequest;
 import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.ReplicaPlan;
 import io.keelmq.v1.ReplicaRole;
@@ -24,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,6 +65,17 @@ public final class FakeTopology implements Topology {
 
   /** The bases of these backups, by group. */
   public final Map<String, Path> bases = new TreeMap<>();
+
+  /** What the replicas of all groups report, if there are {@link #leaders}. */
+  public Optional<ArchiveStatus> archive = Optional.empty();
+
+  public int featureLevel;
+
+  /** Not empty: replicas send the {@link GoldenBackup}, as one of the cluster with this id. */
+  public Optional<String> goldenCluster = Optional.empty();
+
+  /** The requests that keep objects, by the called group, the id, and the other group. */
+  public final Map<List<String>, KeepBackupRequest> holds = new HashMap<>();
 
   public List<Topic> topics = List.of();
   public Runnable afterBackup = () -> {};
@@ -190,6 +205,11 @@ public final class FakeTopology implements Topology {
               .setRole(node.equals(leads) ? ReplicaRole.LEADER : ReplicaRole.FOLLOWER)
               .setLeaderNode(leads)
               .setReady(true)
+              .setFeatureLevel(featureLevel)
+              .mergeFrom(
+                  archive
+                      .map(its -> ReplicaStatus.newBuilder().setArchive(its).build())
+                      .orElse(ReplicaStatus.getDefaultInstance()))
               .build();
       boolean answers = !node.equals(silent);
       replicas.add(
@@ -211,6 +231,30 @@ public final class FakeTopology implements Topology {
   public BackupManifest backup(
       String group, String clientAddress, Path folder, Optional<Path> base, Duration limit)
       throws IOException {
+    BackupManifest manifest =
+        goldenCluster.isPresent() ? golden(folder) : withoutRows(group, clientAddress, folder);
+    manifest.write(folder);
+    saved.add(group);
+    base.ifPresent(earlier -> bases.put(group, earlier));
+    afterBackup.run();
+    return manifest;
+  }
+
+  private BackupManifest golden(Path folder) throws IOException {
+    BackupManifest its = BackupManifest.read(GoldenBackup.BACKUP.unpack(folder));
+    return new BackupManifest(
+        goldenCluster.orElseThrow(),
+        "g0",
+        "n1",
+        "1.1.0",
+        its.index(),
+        its.term(),
+        1_000,
+        its.files());
+  }
+
+  private BackupManifest withoutRows(String group, String clientAddress, Path folder)
+      throws IOException {
     Files.createDirectories(folder);
     Files.writeString(folder.resolve("about"), "of " + clientAddress);
     var about =
@@ -219,13 +263,15 @@ public final class FakeTopology implements Topology {
             Files.size(folder.resolve("about")),
             BackupManifest.checksumOf(folder.resolve("about")),
             Optional.empty());
-    var manifest =
-        new BackupManifest("c1", group, "n1", "1.0", 17 + saved.size(), 3, 1_000, List.of(about));
-    manifest.write(folder);
-    saved.add(group);
-    base.ifPresent(earlier -> bases.put(group, earlier));
-    afterBackup.run();
-    return manifest;
+    return new BackupManifest(
+        "c1", group, "n1", "1.0", 17 + saved.size(), 3, 1_000, List.of(about));
+  }
+
+  @Override
+  public void keepBackup(String group, KeepBackupRequest request) {
+    holds.compute(
+        List.of(group, request.getBackupId(), request.getBrokerGroup()),
+        (_, _) -> request.getUntilMillis() == 0 ? null : request);
   }
 
   @Override

@@ -13,6 +13,7 @@ import io.keelmq.client.doctor.NetworkProbe;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.KeepBackupRequest;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TransferLeadershipResponse;
 import java.io.IOException;
@@ -130,5 +131,10 @@ record ClientTopology(KeelClient client, Admin admin) implements Topology {
     return base.isPresent()
         ? admin.backup(group, clientAddress, folder, base.get(), limit)
         : admin.backup(group, clientAddress, folder, limit);
+  }
+
+  @Override
+  public void keepBackup(String group, KeepBackupRequest request) {
+    admin.keepBackup(group, request);
   }
 }

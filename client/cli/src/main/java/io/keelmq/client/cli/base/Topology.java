@@ -8,6 +8,7 @@ import io.keelmq.client.doctor.Examination;
 import io.keelmq.common.BackupManifest;
 import io.keelmq.v1.BrokerGroup;
 import io.keelmq.v1.GroupReplica;
+import io.keelmq.v1.KeepBackupRequest;
 import io.keelmq.v1.Topic;
 import io.keelmq.v1.TransferLeadershipResponse;
 import java.io.IOException;
@@ -90,4 +91,7 @@ public interface Topology {
   BackupManifest backup(
       String group, String clientAddress, Path folder, Optional<Path> base, Duration limit)
       throws IOException;
+
+  /** Keeps the objects of a backup in the archive's store, or lets them go. */
+  void keepBackup(String group, KeepBackupRequest request);
 }

@@ -9,7 +9,10 @@ import io.keelmq.client.cli.base.FailureMessages;
 import io.keelmq.client.cli.base.ParentCommand;
 import io.keelmq.client.cli.base.ProgressLine;
 import io.keelmq.client.cli.base.Topology;
+import io.keelmq.common.BackupArchive;
 import io.keelmq.common.BackupManifest;
+import io.keelmq.common.BackupObjects;
+import io.keelmq.common.BackupObjects.Report;
 import io.keelmq.common.BackupRestorer;
 import io.keelmq.common.BackupRestorer.Layout;
 import io.keelmq.common.BackupSet;
@@ -33,6 +36,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -47,6 +52,7 @@ import picocli.CommandLine.Parameters;
     description = "Backs up a cluster to a folder, and creates a new cluster from a backup.",
     subcommands = {
       BackupCommand.Create.class,
+      KeepBackupCommand.class,
       BackupCommand.Verify.class,
       BackupCommand.Restore.class,
     })
@@ -56,6 +62,7 @@ public final class BackupCommand extends ParentCommand {
       description =
           "Copies a snapshot of each broker group to a folder, with everything acknowledged so far.")
   static final class Create extends CliCommand {
+    private static final String KEEP = "30d";
 
     @Parameters(paramLabel = "FOLDER", description = "empty or new folder")
     Path folder;
@@ -87,6 +94,29 @@ public final class BackupCommand extends ParentCommand {
         description = "time limit for the whole backup; default 6h")
     Duration limit;
 
+    @Option(
+        names = "--keep-until",
+        paramLabel = "TIME",
+        description =
+            "how long the cluster keeps the objects of the archive that the backup needs: a date, a time such as 90d, or none; default "
+                + KEEP)
+    Optional<String> keepUntil = Optional.empty();
+
+    @Option(
+        names = "--with-objects",
+        description = "copy the objects of the archive into the backup, so that it needs no store")
+    boolean withObjects;
+
+    @Mixin StoreOption store;
+
+    /** By broker group, for those that have an archive. Ctrl-C reads it on another thread. */
+    private final Map<String, NewBackupArchive> archives = new ConcurrentSkipListMap<>();
+
+    private final String holdId = UUID.randomUUID().toString();
+
+    /** Null until the command runs. */
+    private NewBackupArchive.Choice choice;
+
     /** The backup of a group in the base, and the replica that sent it. */
     private record Earlier(Path folder, String node) {}
 
@@ -94,12 +124,36 @@ public final class BackupCommand extends ParentCommand {
 
     @Override
     protected void run() {
+      choice = choice();
       base.ifPresent(this::readBase);
+      console().stop().instead(this::abandon);
       try {
         create(topology());
+      } catch (IllegalArgumentException e) {
+        throw CliError.usage(FailureMessages.oneLine(e.getMessage()));
       } catch (IOException e) {
         throw failed("no backup was made", e);
+      } finally {
+        abandon();
       }
+    }
+
+    private NewBackupArchive.Choice choice() {
+      if (withObjects ? keepUntil.isPresent() : !store.settings.isEmpty()) {
+        throw CliError.usage(
+            "--with-objects needs no --keep-until, and --store needs --with-objects");
+      }
+      return new NewBackupArchive.Choice(
+          holdId,
+          Optional.of(keepUntil.orElse(KEEP))
+              .filter(text -> !text.equals("none"))
+              .map(text -> BackupHold.until("--keep-until", text, console().clock())),
+          Optional.of(store.access(console())).filter(_ -> withObjects));
+    }
+
+    /** Does nothing after a complete backup. */
+    private void abandon() {
+      archives.values().forEach(archive -> archive.abandon().ifPresent(this::warn));
     }
 
     private void readBase(Path backup) {
@@ -124,8 +178,11 @@ public final class BackupCommand extends ParentCommand {
       List<String> groups = brokerGroup.isEmpty() ? listed(cluster, running) : List.of(brokerGroup);
       // Fails before the first download if a group cannot be saved.
       List<String> sources = groups.stream().map(group -> source(running, group)).toList();
+      BackupManifest.requireEmpty(folder);
       if (groups.size() == 1) {
-        print(folder, download(cluster, groups.get(0), sources.get(0), folder, limit));
+        BackupManifest saved =
+            download(cluster, groups.getFirst(), sources.getFirst(), folder, limit);
+        finish(List.of(saved), false);
       } else {
         createSet(cluster, groups);
       }
@@ -149,7 +206,6 @@ public final class BackupCommand extends ParentCommand {
     }
 
     private void createSet(Topology cluster, List<String> groups) throws IOException {
-      BackupManifest.requireEmpty(folder);
       long beganNanos = System.nanoTime();
       Map<String, Set<Integer>> replacements = replacingQueues(cluster);
       BrokerGroup first = cluster.list().get(0);
@@ -184,9 +240,27 @@ public final class BackupCommand extends ParentCommand {
                   .formatted(topic.getKey()));
         }
       }
-      new BackupSet(saved.stream().map(BackupSet.Part::of).toList()).write(folder);
+      finish(saved, true);
+    }
+
+    /** The holds are completed last, so that those of a killed command end by themselves. */
+    private void finish(List<BackupManifest> downloaded, boolean isSet) throws IOException {
+      var saved = new ArrayList<BackupManifest>();
+      for (BackupManifest manifest : downloaded) {
+        NewBackupArchive archive = archives.get(manifest.brokerGroup());
+        saved.add(archive == null ? manifest : archive.complete());
+      }
+      if (isSet) {
+        new BackupSet(saved.stream().map(BackupSet.Part::of).toList()).write(folder);
+      }
+      Map<String, NewBackupArchive> complete = Map.copyOf(archives);
+      archives.clear();
       for (BackupManifest manifest : saved) {
-        print(BackupSet.folder(folder, manifest.brokerGroup()), manifest);
+        String group = manifest.brokerGroup();
+        print(
+            isSet ? BackupSet.folder(folder, group) : folder,
+            manifest,
+            Optional.ofNullable(complete.get(group)));
       }
     }
 
@@ -209,7 +283,16 @@ public final class BackupCommand extends ParentCommand {
         throws IOException {
       var progress = ProgressLine.start(console(), () -> "group " + group + ": " + written(target));
       try (progress) {
-        return cluster.backup(group, replica, target, earlier(group).map(Earlier::folder), left);
+        Optional<Path> before = earlier(group).map(Earlier::folder);
+        Optional<NewBackupArchive> archive = NewBackupArchive.of(cluster, group, target, choice);
+        if (archive.isEmpty()) {
+          return cluster.backup(group, replica, target, before, left);
+        }
+        archives.put(group, archive.get());
+        archive.get().begin(console().clock().instant(), limit);
+        BackupManifest manifest = cluster.backup(group, replica, target, before, left);
+        archive.get().add(manifest, before);
+        return manifest;
       }
     }
 
@@ -265,9 +348,14 @@ public final class BackupCommand extends ParentCommand {
       return bytes;
     }
 
-    private void print(Path backup, BackupManifest manifest) throws IOException {
+    private void print(Path backup, BackupManifest manifest, Optional<NewBackupArchive> archive)
+        throws IOException {
       long shared = sharedBytes(backup, manifest);
       Json object = BackupCommand.json(backup, manifest);
+      Optional<String> hold =
+          manifest.archive().map(BackupArchive::holdId).filter(id -> !id.isEmpty());
+      archive.ifPresent(its ->
+          object.put("archive", BackupArchiveText.json(manifest, its.needs()).put("hold", hold)));
       printResult(
           base.isPresent() ? object.put("shared_bytes", shared) : object,
           "group %s of cluster %s up to log entry %d, from %s: %d files, %.1f MB%s, in %s"
@@ -280,15 +368,32 @@ public final class BackupCommand extends ParentCommand {
                   manifest.bytes() / 1e6,
                   base.isPresent() ? " (%.1f MB shared with the base)".formatted(shared / 1e6) : "",
                   backup));
+      archive
+          .filter(its -> its.needs().objects() > 0)
+          .ifPresent(its ->
+              printStep(
+                  "  "
+                      + BackupArchiveText.summary(
+                          manifest, its.needs(), console().clock().instant())
+                      + hold.map(id -> " (hold " + id + ")").orElse("")));
+      archive.flatMap(NewBackupArchive::warning).ifPresent(this::warn);
     }
   }
 
   @Command(
       name = "verify",
-      description = "Reads every byte of a backup and compares it with its manifest.")
+      description =
+          "Reads every byte that a backup needs, also in the archive. It needs no cluster.")
   static final class Verify extends CliCommand {
     @Parameters(paramLabel = "FOLDER", description = "of a backup")
     Path folder;
+
+    @Option(
+        names = "--quick",
+        description = "of each object in the archive's store, read only the size and the index")
+    boolean isQuick;
+
+    @Mixin StoreOption store;
 
     @Override
     protected void run() {
@@ -298,6 +403,8 @@ public final class BackupCommand extends ParentCommand {
           sound &= verify(backup);
         }
         exitWith(sound ? ExitCodes.OK : ExitCodes.FAILED);
+      } catch (IllegalArgumentException e) {
+        throw CliError.usage(FailureMessages.oneLine(e.getMessage()));
       } catch (IOException e) {
         throw failed("the backup cannot be used", e);
       }
@@ -307,38 +414,63 @@ public final class BackupCommand extends ParentCommand {
       BackupManifest manifest = BackupManifest.read(backup);
       var checked = new AtomicLong();
       List<String> flaws;
+      Optional<Report> report = Optional.empty();
       var progress =
           ProgressLine.start(
               console(),
               () ->
-                  "group %s: %s of %s checked"
-                      .formatted(
-                          manifest.brokerGroup(),
-                          Sizes.text(checked.get()),
-                          Sizes.text(manifest.bytes())));
+                  "group %s: %s checked"
+                      .formatted(manifest.brokerGroup(), Sizes.text(checked.get())));
       try (progress) {
         flaws = manifest.flaws(backup, checked::addAndGet);
+        // Damaged rows cannot say which objects they need.
+        if (flaws.stream().allMatch(BackupManifest::isOfObject)) {
+          BackupObjects objects = BackupObjects.find().orElseThrow(NewCluster::noBrokerLibrary);
+          report =
+              Optional.of(
+                      objects.check(
+                          backup,
+                          manifest,
+                          flaws,
+                          store.access(console()),
+                          isQuick,
+                          checked::addAndGet))
+                  .filter(found -> found.needs().objects() > 0);
+        }
       }
+      boolean passes = flaws.isEmpty() && report.map(Report::isWhole).orElse(true);
+      boolean isUnread = passes && report.filter(found -> found.unreadBytes() > 0).isPresent();
       if (json()) {
+        Json object = BackupCommand.json(backup, manifest);
+        object =
+            (isUnread ? object.putNull("sound") : object.put("sound", passes))
+                .putTexts("flaws", flaws);
         out()
             .line(
-                BackupCommand.json(backup, manifest)
-                    .put("sound", flaws.isEmpty())
-                    .putTexts("flaws", flaws));
-      } else {
-        String prefix = backup.equals(folder) ? "" : "group " + manifest.brokerGroup() + ": ";
-        flaws.forEach(flaw -> out().line(prefix + flaw));
-        out()
-            .line(
-                String.format(
-                    Locale.ROOT,
-                    "%s%d files, %.1f MB: %s",
-                    prefix,
-                    manifest.files().size(),
-                    manifest.bytes() / 1e6,
-                    flaws.isEmpty() ? "sound" : flaws.size() + " do not match the manifest"));
+                report.isEmpty()
+                    ? object
+                    : object.put("archive", BackupArchiveText.json(report.get())));
+        return passes;
       }
-      return flaws.isEmpty();
+      var lines = new ArrayList<>(flaws);
+      report.ifPresent(
+          found -> lines.addAll(BackupArchiveText.lines(found, console().clock().instant())));
+      String verdict =
+          !flaws.isEmpty()
+              ? flaws.size() + " do not match the manifest"
+              : !passes
+                  ? BackupArchiveText.loss(report.orElseThrow())
+                  : isUnread ? "the quick check has found no fault" : "sound";
+      lines.add(
+          String.format(
+              Locale.ROOT,
+              "%d files, %.1f MB: %s",
+              manifest.files().size(),
+              manifest.bytes() / 1e6,
+              verdict));
+      String prefix = backup.equals(folder) ? "" : "group " + manifest.brokerGroup() + ": ";
+      lines.forEach(line -> out().line(prefix + line));
+      return passes;
     }
   }
 
@@ -357,15 +489,17 @@ public final class BackupCommand extends ParentCommand {
     @Override
     protected void run() {
       BackupRestorer restorer = BackupRestorer.find().orElseThrow(NewCluster::noBrokerLibrary);
-      Layout layout = cluster.layout();
+      Layout layout = cluster.layout(console());
       var progress = ProgressLine.start(console(), () -> "restoring: " + written(cluster.target));
       try (progress) {
         restorer.restore(folders, cluster.target, cluster.id(), layout);
       } catch (IllegalArgumentException e) {
         throw CliError.usage(FailureMessages.oneLine(e.getMessage()));
       } catch (IOException e) {
+        cluster.printArchives(this);
         throw failed("nothing was restored", e);
       }
+      cluster.printArchivesAsText(this);
       printResult(cluster.json(), cluster.text());
     }
   }

@@ -1,18 +1,24 @@
 package io.keelmq.client.cli.cluster;
 
+import io.keelmq.client.cli.base.CliCommand;
 import io.keelmq.client.cli.base.CliError;
+import io.keelmq.client.cli.base.Console;
 import io.keelmq.client.cli.base.ExitCodes;
+import io.keelmq.common.BackupObjects.Report;
+import io.keelmq.common.BackupRestorer.ArchiveUse;
 import io.keelmq.common.BackupRestorer.Layout;
 import io.keelmq.common.BackupRestorer.Member;
 import io.keelmq.common.Json;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -49,6 +55,16 @@ final class NewCluster {
       description = "leave out this broker group: its messages are lost")
   Set<String> without = new TreeSet<>();
 
+  @Mixin StoreOption store;
+
+  @Option(
+      names = "--allow-missing",
+      description = "go on although archived messages are lost, or their store cannot be reached")
+  boolean allowsMissing;
+
+  /** The results of the archives' checks, by broker group. */
+  private final Map<String, Report> archives = new TreeMap<>();
+
   private String id = "";
 
   static CliError noBrokerLibrary() {
@@ -68,10 +84,46 @@ final class NewCluster {
     return id;
   }
 
-  Layout layout() {
+  Layout layout(Console console) {
     var placed = new TreeMap<String, List<String>>();
     nodes.forEach((group, names) -> placed.put(group, List.of(names.split(",", -1))));
-    return new Layout(members.stream().map(NewCluster::member).toList(), placed, without);
+    var archive =
+        new ArchiveUse(
+            store.access(console),
+            allowsMissing,
+            report -> archives.put(report.manifest().brokerGroup(), report));
+    return new Layout(members(), placed, without, archive);
+  }
+
+  /** For a command that fails, and so prints no {@link #json}. */
+  void printArchives(CliCommand command) {
+    if (command.json() && !archives.isEmpty()) {
+      command.out().line(withArchives(new Json()));
+    }
+    printArchivesAsText(command);
+  }
+
+  /** Prints nothing with {@code -o json}. */
+  void printArchivesAsText(CliCommand command) {
+    if (!command.json()) {
+      Instant now = command.console().clock().instant();
+      archives.forEach((group, report) ->
+          BackupArchiveText.lines(report, now)
+              .forEach(line -> command.out().line("group " + group + ": " + line)));
+    }
+  }
+
+  private Json withArchives(Json object) {
+    return archives.isEmpty()
+        ? object
+        : object.putObjects(
+            "archives",
+            archives.entrySet(),
+            each -> BackupArchiveText.json(each.getValue()).put("broker_group", each.getKey()));
+  }
+
+  private List<Member> members() {
+    return members.stream().map(NewCluster::member).toList();
   }
 
   private static Member member(String text) {
@@ -84,11 +136,10 @@ final class NewCluster {
   }
 
   Json json() {
-    return new Json()
-        .put("cluster_id", id())
+    return withArchives(new Json().put("cluster_id", id()))
         .putObjects(
             "members",
-            layout().members(),
+            members(),
             member ->
                 new Json()
                     .put("node", member.node())
@@ -101,7 +152,7 @@ final class NewCluster {
     var text =
         new StringBuilder(
             "cluster " + id() + "; start its brokers with name servers of their own:");
-    for (Member member : layout().members()) {
+    for (Member member : members()) {
       text.append(
           "\n  node=%s data.dir=%s raft.advertised=%s client.advertised=%s"
               .formatted(
@@ -109,6 +160,14 @@ final class NewCluster {
                   target.resolve(member.node()),
                   member.raftAddress(),
                   member.clientAddress()));
+    }
+    if (!archives.isEmpty()) {
+      text.append(
+          "\nGive them the settings of the archive's store, and keep its old objects while `keelmq doctor` notes ARCHIVE_INHERITED.");
+    }
+    if (archives.values().stream().anyMatch(report -> !report.isWhole())) {
+      text.append(
+          "\nConsumers wait at the missing messages until the store has them, or you run `keelmq archive give-up`.");
     }
     return text.append(
             "\nThe time since its data was saved counts for retention only after it has run for a day."

@@ -46,10 +46,14 @@ final class RecoverCommand extends CliCommand {
     List<Survived> groups;
     try {
       showProgress("reading the logs");
-      groups = recovery.recover(folders, cluster.target, cluster.id(), cluster.layout(), this::ask);
+      groups =
+          recovery.recover(
+              folders, cluster.target, cluster.id(), cluster.layout(console()), this::ask);
     } catch (IllegalArgumentException e) {
       throw CliError.usage(FailureMessages.oneLine(e.getMessage()));
     } catch (IOException e) {
+      endProgress();
+      cluster.printArchives(this);
       throw BackupCommand.failed("nothing was recovered", e);
     } finally {
       endProgress();
@@ -63,6 +67,7 @@ final class RecoverCommand extends CliCommand {
     if (!json()) {
       groups.forEach(this::print);
     }
+    cluster.printArchivesAsText(this);
     Instant earliest =
         groups.stream().map(Survived::time).min(Comparator.naturalOrder()).orElseThrow();
     confirmation.ask(
