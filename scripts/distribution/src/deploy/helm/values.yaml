@@ -133,7 +133,7 @@ archive:
   url: ""
   # The age at which messages move there. With an empty one, the archive is read but does not grow.
   after: 1d
-  # How long an object stays when no message needs it. A backup that is older can lack messages, so this covers backup.keep.
+  # How long an object stays when no message needs it. It also covers backups that cannot keep their objects, below feature level 8.
   grace: 8d
   # The URL of the S3 service, the bucket's region, and whether requests name the bucket in their path or host.
   endpoint: ""
@@ -142,18 +142,27 @@ archive:
   # A Secret whose key `credentials` has the file of archive.s3.credentials. A change needs no restart.
   # If it is empty, the credentials must be in broker.env.
   secret: keelmq-archive
+  # The setting archive.s3.role, in place of the Secret: web-identity, container or instance.
+  # For the role of a service account, name that in broker.serviceAccountName. The Jobs for backups use it too.
+  role: ""
 
 backup:
   # The name of a volume claim that you have created for the backups of this release. Empty switches them off.
   claim: ""
   schedule: 0 3 * * *
   keep: 7
+  # Each run lets the cluster keep the archive's objects of all these backups for this long, so the Job may fail for as long.
+  hold: 365d
+  # Copies the archive's objects into the backups, which then need no store. The claim must have space for the whole archive.
+  withObjects: false
 
 restore:
   # The name of a claim with backups. `helm install` then starts the cluster from one of them. Upgrades ignore it.
   claim: ""
   # A folder in that volume.
   backup: latest
+  # Goes on although archived messages of the backup are lost, or their store cannot be reached.
+  allowMissing: false
 
 # How long the cluster's DNS remembers an answer. A server becomes ready no earlier than this after its start.
 dnsCacheSeconds: 30

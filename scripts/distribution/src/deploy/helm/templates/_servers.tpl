@@ -1,6 +1,6 @@
 {{/* Parts that brokers and name servers share. They take the dictionary of _pods.tpl. */}}
 
-{{/* A server's pod, up to the beginning of its list of containers. */}}
+{{/* A server's pod, up to the beginning of its list of containers. `volumes` adds to the usual ones. */}}
 {{- define "keelmq.serverPod" -}}
 {{- $values := .root.Values -}}
 {{ include "keelmq.pod" . }}
@@ -28,8 +28,8 @@ volumes:
               {{- end }}
         {{- end }}
   {{- end }}
-  {{- with .archiveSecret }}
-  - { name: archive, secret: { secretName: {{ quote . }}, defaultMode: 288, items: [{ key: credentials, path: credentials }] } }
+  {{- range .volumes }}
+  - {{ toJson . }}
   {{- end }}
   {{- include "keelmq.more" .own.volumes | trim | nindent 2 }}
 {{- if $values.tls.enabled }}

@@ -15,21 +15,12 @@
   "raft.advertised=$(HOST):10911"
   "ops.listen=0.0.0.0:8091"
   "ops.advertised=$(HOST):8091" }}
-{{- with .Values.archive }}
-{{- if .url }}
-{{- $settings = concat $settings (list (print "archive.url=" .url) (print "archive.after=" .after) (print "archive.grace=" .grace)) }}
+{{- $settings = concat $settings (include "keelmq.store" . | fromJsonArray) }}
+{{- if .Values.archive.url }}
+{{- $settings = concat $settings (list (print "archive.after=" .Values.archive.after) (print "archive.grace=" .Values.archive.grace)) }}
 {{- end }}
-{{- if hasPrefix "s3://" .url }}
-{{- $settings = concat $settings (list
-  (print "archive.s3.endpoint=" (required "an archive on S3 needs archive.endpoint" .endpoint))
-  (print "archive.s3.region=" .region)
-  (print "archive.s3.style=" .style)) }}
-{{- if .secret }}
-{{- $settings = append $settings "archive.s3.credentials=/run/keelmq/archive/credentials" }}
-{{- $_ := set $pods "archiveSecret" .secret }}
-{{- end }}
-{{- end }}
-{{- end }}
+{{- $credentials := include "keelmq.storeCredentials" . | fromJson }}
+{{- $_ := set $pods "volumes" $credentials.volumes }}
 {{- $open := concat (list 8079 8081 8091) .Values.networkPolicy.ports }}
 {{- with .Values.outside }}
 {{- if .enabled }}
@@ -103,8 +94,8 @@ spec:
             {{- end }}
           {{- include "keelmq.server" $pods | nindent 10 }}
             - { name: data, mountPath: /var/lib/keelmq }
-            {{- if $pods.archiveSecret }}
-            - { name: archive, mountPath: /run/keelmq/archive, readOnly: true }
+            {{- range $credentials.volumeMounts }}
+            - {{ toJson . }}
             {{- end }}
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }

@@ -17,8 +17,8 @@
   "/backups" (dict "persistentVolumeClaim" (dict "claimName" .Values.restore.claim "readOnly" true))
   "/var/lib/keelmq" (dict "persistentVolumeClaim" (dict "claimName" $first)) }}
 {{- /* The new volume must be on a machine that may run a broker. */}}
-{{- $own := mergeOverwrite (deepCopy .Values.jobs) (pick .Values.broker "nodeSelector" "tolerations") }}
-{{- $job := dict "root" . "component" "restore" "app" $name "own" $own "env" (dict "BACKUP" .Values.restore.backup) "folders" $folders -}}
+{{- $own := mergeOverwrite (include "keelmq.jobsWithStore" . | fromJson) (pick .Values.broker "nodeSelector" "tolerations") }}
+{{- $job := dict "root" . "component" "restore" "app" $name "own" $own "env" (dict "BACKUP" .Values.restore.backup "ALLOW_MISSING" (not (empty .Values.restore.allowMissing))) "folders" $folders -}}
 # The StatefulSet adopts this claim. The backup's volume may be bound to one machine or zone, so the other brokers copy from this one.
 apiVersion: v1
 kind: PersistentVolumeClaim

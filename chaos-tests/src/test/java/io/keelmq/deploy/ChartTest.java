@@ -147,7 +147,7 @@ class ChartTest {
   }
 
   @Test
-  void onlyBrokersGetTheArchiveAndItsCredentials() throws Exception {
+  void nameServersGetNeitherTheArchiveNorItsCredentials() throws Exception {
     Manifests chart =
         Manifests.render(
             folder, "q", "--set=archive.url=s3://old/a,archive.endpoint=http://127.0.0.1:8333");
@@ -163,6 +163,53 @@ class ChartTest {
     assertHas(names(container(brokers), "volumeMounts"), "archive");
     assertEquals(
         List.of("tmp"), names(chart.one("StatefulSet", "q-ns"), "spec.template.spec.volumes"));
+  }
+
+  @Test
+  void theJobsForBackupsReachABucketAsTheBrokersDo() throws Exception {
+    String bucket = "--set=archive.url=s3://old/a,archive.endpoint=http://127.0.0.1:8333";
+
+    for (JsonElement job : jobsForBackups(bucket)) {
+      assertHas(
+          storeOptions(job),
+          "--store=archive.url=s3://old/a",
+          "--store=archive.s3.credentials=/run/keelmq/archive/credentials");
+      assertHas(names(job, "spec.template.spec.volumes"), "archive");
+      assertHas(names(container(job), "volumeMounts"), "archive");
+    }
+    for (JsonElement job :
+        jobsForBackups(bucket + ",archive.role=web-identity,broker.serviceAccountName=s3")) {
+      assertHas(storeOptions(job), "--store=archive.s3.role=web-identity");
+      assertEquals("s3", text(job, "spec.template.spec.serviceAccountName"));
+      assertEquals(
+          List.of("tmp"),
+          names(job, "spec.template.spec.volumes").stream()
+              .filter(List.of("tmp", "archive")::contains)
+              .toList());
+    }
+  }
+
+  @Test
+  void theJobsForBackupsGetOnlyThatVolumeOfTheBrokersWhichHasTheArchive() throws Exception {
+    Path values =
+        Files.writeString(
+            folder.resolve("values.yaml"),
+            """
+            archive: { url: "file:///mnt/share/old" }
+            broker:
+              volumes: [{ name: share, emptyDir: {} }, { name: other, emptyDir: {} }]
+              volumeMounts: [{ name: share, mountPath: /mnt/share }, { name: other, mountPath: /mnt/sh }]
+            """);
+
+    for (JsonElement job : jobsForBackups("--values=" + values)) {
+      assertEquals(List.of("--store=archive.url=file:///mnt/share/old"), storeOptions(job));
+      for (List<String> found :
+          List.of(
+              names(job, "spec.template.spec.volumes"), names(container(job), "volumeMounts"))) {
+        assertEquals(
+            List.of("share"), found.stream().filter(List.of("share", "other")::contains).toList());
+      }
+    }
   }
 
   @Test
@@ -193,6 +240,8 @@ class ChartTest {
     "keelmq, archive.url=s3://old, needs archive.endpoint",
     "keelmq, archive.url=old, /archive/url",
     "keelmq, backup.keep=0, /backup/keep",
+    "keelmq, backup.hold=1h, /backup/hold",
+    "keelmq, archive.role=any, /archive/role",
     "1mq, zones.enabled=false, must begin with a letter"
   })
   void aBadValueGetsAnErrorThatNamesIt(String release, String value, String expected) {
@@ -202,6 +251,19 @@ class ChartTest {
             .getMessage();
 
     assertTrue(error.contains(expected), error);
+  }
+
+  private List<JsonElement> jobsForBackups(String option) throws Exception {
+    Manifests chart = Manifests.render(folder, "q", "--set=backup.claim=b,restore.claim=b", option);
+    return List.of(
+        get(chart.one("CronJob", "q-backup"), "spec.jobTemplate"), chart.one("Job", "q-restore"));
+  }
+
+  private static List<String> storeOptions(JsonElement job) {
+    return list(container(job), "env").stream()
+        .filter(variable -> text(variable, "name").equals("STORE"))
+        .flatMap(variable -> text(variable, "value").lines())
+        .toList();
   }
 
   private static List<String> names(JsonElement object, String path) {
