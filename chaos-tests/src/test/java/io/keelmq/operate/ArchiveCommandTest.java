@@ -4,6 +4,7 @@ import static io.keelmq.operate.Operator.assertHas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.common.collect.Iterables;
 import com.google.gson.JsonParser;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.KeelException;
@@ -90,6 +91,42 @@ class ArchiveCommandTest {
       Progress.until(() -> List.of(removed.list()), List::isEmpty);
       assertTrue(Files.exists(kept));
     }
+  }
+
+  @Test
+  void anOperatorDecidesAboutAnotherClusterAndALostMarker() throws Exception {
+    var settings =
+        Map.of("archive.url", "file://" + store, "archive.after", "1s", "archive.grace", "1s");
+    cluster = CLUSTERS.create(settings, TestClusters.PATIENT).start();
+    cluster.expectErrors(".*another cluster with this cluster's id.*");
+    keelmq("topic create orders --queues 1").succeeded();
+    keelmq("send --topic orders rope").succeeded();
+    Path own = store.resolve(firstObjectOf("g0")).getParent();
+
+    // A running copy writes its tokens again and again.
+    Progress.until(
+        () -> {
+          boolean isContested = OpsProbe.metric(cluster.leader(), "keelmq_archive_contested") == 1;
+          if (!isContested) {
+            Files.writeString(own.resolve("owner"), "%016x %016x\n".formatted(1, 1));
+          }
+          return isContested;
+        },
+        isContested -> isContested);
+    assertHas(keelmq("doctor").toString(), "keelmq archive claim");
+    assertHas(
+        keelmq("archive claim --yes").succeeded().toString(), "deletes unneeded objects again");
+    assertHas(keelmq("archive claim --yes").succeeded().toString(), "owns its folder already");
+
+    try (var markers = Files.newDirectoryStream(own, "marker-*")) {
+      Files.delete(Iterables.getOnlyElement(markers));
+    }
+    assertHas(keelmq("archive verify").toString(), "lacks the marker");
+    // The command is refused until the followers have missed the marker too.
+    Progress.until(
+        () -> keelmq("archive claim --new-store --yes").toString(),
+        text -> text.contains("wrote its marker"));
+    assertHas(keelmq("archive verify").succeeded().toString(), "are sound");
   }
 
   private String firstObjectOf(String group) {

@@ -1,13 +1,17 @@
 package io.keelmq.operate;
 
+import static io.keelmq.operate.Operator.assertHas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.google.gson.JsonParser;
 import io.keelmq.client.KeelClient;
 import io.keelmq.client.cli.CommandRun;
 import io.keelmq.embedded.TestCluster;
 import io.keelmq.embedded.TestClusters;
 import io.keelmq.route.TopicLayout;
 import io.keelmq.testing.Progress;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -51,6 +55,48 @@ class ArchivedMessagesTest {
     }
   }
 
+  @Test
+  void areGivenUpExactlyWhenTheirObjectIsLost() throws IOException {
+    cluster = CLUSTERS.create(Archiving.settings(store), TestClusters.PATIENT).start();
+    cluster.expectErrors(".*archive object .* is missing.*");
+    keelmq("topic create orders --queues 1 --type mixed");
+    keelmq("group create billing --fifo");
+    send("first");
+    assertEquals(List.of("first"), receive());
+    awaitObjects(1);
+    send("before");
+    awaitObjects(2);
+    send("lost");
+    String lost = awaitObjects(3).getLast();
+    send("after");
+    awaitObjects(4);
+    Archiving.moveAll(cluster, "filling");
+    Files.delete(store.resolve(lost));
+
+    CommandRun verified = run("archive verify");
+    assertEquals(1, verified.exitCode());
+    assertHas(verified.toString(), "orders queue 0: offsets 2 to 2", "keelmq archive give-up");
+    Progress.until(
+        () -> run("doctor").toString(), found -> found.contains("orders queue 0: offsets 2 to 2"));
+    assertEquals(List.of("before"), receive());
+
+    assertHas(keelmq("archive give-up --yes").toString(), "gave up 1 messages");
+
+    assertEquals(List.of("after"), receive());
+    assertEquals(List.of("first", "before", "after"), keelmq("read --topic orders --raw"));
+    Progress.until(
+        () -> keelmq("group lag billing -o json").toString(), lag -> lag.contains("\"lost\":1"));
+    Progress.until(() -> run("archive verify").exitCode(), code -> code == 0);
+  }
+
+  /** Each message that is sent after this gets another object. */
+  private List<String> awaitObjects(int count) {
+    return Progress.until(() -> keelmq("archive list -o json"), objects -> objects.size() == count)
+        .stream()
+        .map(line -> JsonParser.parseString(line).getAsJsonObject().get("name").getAsString())
+        .toList();
+  }
+
   private void send(String body) {
     keelmq("send --topic orders --message-group anchors " + body);
   }
@@ -60,6 +106,10 @@ class ArchivedMessagesTest {
   }
 
   private List<String> keelmq(String line) {
-    return CommandRun.at(cluster.endpoints(), (line + " --timeout 2m").split(" ", -1)).succeeded();
+    return run(line).succeeded();
+  }
+
+  private CommandRun run(String line) {
+    return CommandRun.at(cluster.endpoints(), (line + " --timeout 2m").split(" ", -1));
   }
 }

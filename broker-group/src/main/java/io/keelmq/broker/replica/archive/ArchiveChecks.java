@@ -95,6 +95,8 @@ final class ArchiveChecks {
     for (var next : byVersion.tailMap(fromVersion).entrySet()) {
       checkedVersion = next.getKey();
       if (!hasSoundIndex(next.getValue(), next.getValue().getFromIndex(), pace::passed)) {
+        // The segments that are still here stay.
+        checkedIndex = Math.min(checkedIndex, next.getValue().getFromIndex());
         return;
       }
     }

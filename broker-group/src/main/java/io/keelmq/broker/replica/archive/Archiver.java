@@ -14,7 +14,6 @@ import io.keelmq.server.Scheduler;
 import io.keelmq.v1.ArchiveStatus;
 import io.keelmq.v1.ReadBodiesRequest;
 import io.keelmq.v1.ReadBodiesResponse;
-import io.keelmq.v1.log.StoreRecord;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -207,7 +206,7 @@ public final class Archiver {
 
   private void lead() {
     group.others().ask();
-    attempt(Work.CONFIRMATION, this::confirm);
+    attempt(Work.CONFIRMATION, () -> new Confirmation(group, checks).step());
     attempt(
         Work.TOKEN,
         () -> {
@@ -225,24 +224,6 @@ public final class Archiver {
           hasMore |= cleanup.step();
           sweep.runIfRequested();
         });
-  }
-
-  /** Records how far a majority has read the objects. */
-  private void confirm() {
-    StoreRecord known = group.storeRecord();
-    if (known.getMarker() == 0) {
-      return;
-    }
-    OtherReplicas others = group.others();
-    long index = others.reachedByMajority(checks.checkedIndex(), ArchiveStatus::getCheckedIndex);
-    long version =
-        others.reachedByMajority(checks.checkedVersion(), ArchiveStatus::getCheckedVersion);
-    if (index > known.getConfirmedIndex() || version > known.getConfirmedVersion()) {
-      group.changeStore(store ->
-          store
-              .setConfirmedIndex(Math.max(index, store.getConfirmedIndex()))
-              .setConfirmedVersion(Math.max(version, store.getConfirmedVersion())));
-    }
   }
 
   private void upload(Duration after) throws IOException {

@@ -73,16 +73,16 @@ public final class OtherReplicas {
   /**
    * The highest value that a majority of the voters has reached.
    *
-   * @param own the value of this replica
+   * @param own what this replica would report
    */
-  long reachedByMajority(long own, ToLongFunction<ArchiveStatus> reported) {
+  long reachedByMajority(ArchiveStatus own, ToLongFunction<ArchiveStatus> reported) {
     long[] values =
         plan.voters(state.members()).stream()
-            .mapToLong(voter ->
+            .map(voter ->
                 voter.node().equals(node)
                     ? own
-                    : reported.applyAsLong(
-                        reports.getOrDefault(voter.node(), ArchiveStatus.getDefaultInstance())))
+                    : reports.getOrDefault(voter.node(), ArchiveStatus.getDefaultInstance()))
+            .mapToLong(reported)
             .sorted()
             .toArray();
     return values[(values.length - 1) / 2];

@@ -67,6 +67,7 @@ final class Repairs {
     Optional<ArchivedObject> next = troubles.nextRepair().filter(list::has);
     if (next.isPresent()) {
       repair(list, next.get());
+      troubles.keepOnly(group.list());
       if (troubles.nextRepair().isEmpty()) {
         // More objects may be missing than the troubles have space for.
         sweep.request();

@@ -2,6 +2,7 @@ package io.keelmq.broker.replica.archive;
 
 import io.keelmq.broker.archive.ArchiveException;
 import io.keelmq.broker.archive.ObjectStore;
+import io.keelmq.v1.ArchiveStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
@@ -86,10 +87,11 @@ public final class StoreMarker {
     if (found.isEmpty()) {
       write();
     }
-    for (long marker : found) {
+    var own = ArchiveStatus.newBuilder().addAllMarkers(found).build();
+    for (long marker : own.getMarkersList()) {
       if (group
               .others()
-              .reachedByMajority(1, status -> status.getMarkersList().contains(marker) ? 1 : 0)
+              .reachedByMajority(own, status -> status.getMarkersList().contains(marker) ? 1 : 0)
           == 1) {
         group.changeStore(store -> store.getMarker() == 0 ? store.setMarker(marker) : store);
         LOG.info(

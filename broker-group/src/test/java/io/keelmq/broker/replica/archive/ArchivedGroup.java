@@ -78,6 +78,7 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.commons.io.file.PathUtils;
 
 /**
  * The real log, rows, retention and archiver of one replica, on one thread and in virtual time.
@@ -271,11 +272,57 @@ final class ArchivedGroup implements AutoCloseable {
     assertTrue(reply instanceof Reply.Stored, reply.toString());
   }
 
+  /** Sends two messages to each of the two queues. */
+  void sendInOneEntry(String topic, int firstBytes, int secondBytes) {
+    var records = new byte[firstBytes + secondBytes];
+    new Random(++sequence).nextBytes(records);
+    List<Run> runs =
+        List.of(
+            TestCommands.run(topic, 0, 2, 0, firstBytes, List.of(), Placing.AT_ONCE),
+            TestCommands.run(topic, 1, 2, firstBytes, secondBytes, List.of(), Placing.AT_ONCE));
+    apply(
+        TestCommands.sendMessages(TestCommands.producerSequence("p" + sequence, 1, 1), runs),
+        ByteBuffer.wrap(records));
+  }
+
+  /** Fills some segments of the topic "t" with 20 messages. */
+  void sendMany(int queue) {
+    for (int i = 0; i < 10; i++) {
+      send("t", queue, 1_000);
+    }
+  }
+
+  /**
+   * From here on, this replica reaches a folder of its own, as below the mount point of a share.
+   */
+  Path unmount(Path mountPoint) throws IOException {
+    mount = Files.createDirectories(mountPoint);
+    return mount;
+  }
+
+  /** From here on, this replica reaches a copy of the store, which has the marker. */
+  void mountCopy(Path copy) throws IOException {
+    PathUtils.copyDirectory(bucket, unmount(copy));
+  }
+
+  boolean hasInLog(StoredRun run) {
+    return run.logIndex() >= log.physicalFirst();
+  }
+
   void purge(String topic, int queue, long toOffset) {
     long id = view.topic(topic).orElseThrow().id();
     apply(
         TestCommands.trimQueues(
             List.of(TestCommands.trim(id, queue, toOffset, TestCommands.byPurge()))));
+  }
+
+  /** The restored cluster, which has not run yet. */
+  ArchivedGroup backUp(Path to, ObjectFolder restored, Duration keep) throws IOException {
+    long version = messages.list().version();
+    hold(restored.clusterId(), OWN, version, Commands.OPEN_HOLD, keep);
+    ArchivedGroup backup = copy(to, restored);
+    hold(restored.clusterId(), OWN, version, version, keep);
+    return backup;
   }
 
   void hold(String backup, ObjectFolder on, long fromVersion, long toVersion, Duration time) {
@@ -351,6 +398,7 @@ final class ArchivedGroup implements AutoCloseable {
             table == Table.HELD
                 ? BodyAddresses.held(row.key(), row.value()).run()
                 : BodyAddresses.run(row.key(), row.value()).run())
+        .filter(run -> !run.isHole())
         .toList();
   }
 

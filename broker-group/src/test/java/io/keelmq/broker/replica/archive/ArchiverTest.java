@@ -19,6 +19,7 @@ import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.store.RowObserver;
 import io.keelmq.broker.state.table.Table;
+import io.keelmq.v1.ArchiveStatus;
 import io.keelmq.v1.VerifyArchiveRequest;
 import io.keelmq.v1.VerifyArchiveResponse;
 import io.keelmq.v1.log.ArchivedObject;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -76,7 +78,7 @@ class ArchiverTest {
   @Test
   void whileTheStoreIsDownTheLogStaysAndTheLagIsReported() {
     group.round();
-    sendMany(0);
+    group.sendMany(0);
     group.interference = failing("put");
 
     group.settle();
@@ -92,9 +94,50 @@ class ArchiverTest {
   }
 
   @Test
+  void theLagGrowsWhileACallToTheStoreHangs() {
+    group.round();
+    group.sendMany(0);
+    group.pass(AFTER);
+    var seen = new ArrayList<ArchiveStatus>();
+    group.interference =
+        (step, effect) -> {
+          if (step.equals("put") && group.status().getLagBytes() > 0 && seen.isEmpty()) {
+            seen.add(group.status());
+            group.sendMany(1);
+            group.pass(Duration.ofHours(2));
+            seen.add(group.status());
+            group.archiver.measureLag();
+            seen.add(group.status());
+          }
+          effect.run();
+        };
+
+    group.round();
+
+    assertEquals(
+        Duration.ofHours(2).toMillis(), seen.get(1).getLagMillis() - seen.get(0).getLagMillis());
+    assertTrue(seen.get(2).getLagBytes() > 15_000, seen::toString);
+  }
+
+  @Test
+  void theLagGrowsWhileTheRowsAreCounted() {
+    group.round();
+    group.sendMany(0);
+    group.interference = failing("put");
+    group.settle();
+    long before = group.status().getLagMillis();
+
+    var _ = group.bodies().distrust("a test counts the rows again");
+    group.pass(GRACE);
+    group.archiver.run();
+
+    assertTrue(group.status().getLagMillis() >= before + GRACE.toMillis());
+  }
+
+  @Test
   void aPauseAfterAFailureEndsWhileABacklogIsUploaded() {
-    sendMany(0);
-    sendMany(1);
+    group.sendMany(0);
+    group.sendMany(1);
     group.pass(AFTER);
     var failures = new AtomicInteger();
     group.interference =
@@ -129,7 +172,7 @@ class ArchiverTest {
 
   @Test
   void anUploadThatTheStoreDamagesIsNotCommitted() {
-    sendMany(0);
+    group.sendMany(0);
     group.interference =
         (step, effect) -> {
           effect.run();
@@ -146,7 +189,7 @@ class ArchiverTest {
 
   @Test
   void aReplicaKeepsItsSegmentIfTheObjectLacksARowAndALeaderWritesItAgain() throws IOException {
-    sendMany(0);
+    group.sendMany(0);
     try (var writer =
         ObjectWriter.create(new FileStore(group.bucket), ArchivedGroup.OWN.newName(0, 0))) {
       ArchiveObject empty = writer.finish();
@@ -296,8 +339,8 @@ class ArchiverTest {
 
   @Test
   void aRestoredClusterCopiesTheObjectsOfItsSourceAndNeverDeletesThem() throws IOException {
-    sendMany(0);
-    sendMany(1);
+    group.sendMany(0);
+    group.sendMany(1);
     group.settle();
     Set<String> ofSource = group.namesInStore();
 
@@ -326,7 +369,7 @@ class ArchiverTest {
   @Test
   void aTimerStaysLocalAndIsNotCopiedForNothing() {
     group.sendDelayed("t", 0, Duration.ofDays(2));
-    sendMany(0);
+    group.sendMany(0);
 
     group.settle();
 
@@ -341,7 +384,7 @@ class ArchiverTest {
   @Test
   void aDelayedMessageIsRecentWhenItHasJustBecomeDue() {
     group.sendDelayed("t", 1, AFTER);
-    sendMany(0);
+    group.sendMany(0);
 
     group.pass(AFTER);
     group.rounds(3);
@@ -386,12 +429,6 @@ class ArchiverTest {
     assertEquals(
         ArchivedLog.NO_URL,
         Archiver.status(without, Optional.empty()).orElseThrow().getLastError());
-  }
-
-  private void sendMany(int queue) {
-    for (int i = 0; i < 10; i++) {
-      group.send("t", queue, 1_000);
-    }
   }
 
   private StoredRun first() {

@@ -21,8 +21,10 @@ import io.keelmq.v1.MemberStage;
 import io.keelmq.v1.Problem;
 import io.keelmq.v1.QueueOffset;
 import io.keelmq.v1.ReplicaRole;
+import io.keelmq.v1.ReplicaStatus;
 import io.keelmq.v1.ServerDescription;
 import io.keelmq.v1.StateDigest;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -380,6 +382,56 @@ class ExaminationTest {
     archiveAt("n1").setInheritedObjects(3);
 
     only(cluster, Severity.NOTE, Kind.ARCHIVE_INHERITED, "g0");
+  }
+
+  @Test
+  void inheritedObjectsShowTheTimeThatIsLeft() {
+    long nowMillis =
+        cluster.statuses.values().stream()
+            .mapToLong(ReplicaStatus.Builder::getClockMillis)
+            .max()
+            .orElseThrow();
+    archiveAt("n1")
+        .setInheritedObjects(3)
+        .setInheritedUntilMillis(nowMillis + Duration.ofHours(48).plusSeconds(30).toMillis());
+    Finding note = only(cluster, Severity.NOTE, Kind.ARCHIVE_INHERITED, "g0");
+    assertTrue(note.found().endsWith("which leaves 2 days"), note::found);
+
+    archiveAt("n1").setInheritedUntilMillis(nowMillis + Duration.ofHours(2).toMillis());
+    only(cluster, Severity.WARNING, Kind.ARCHIVE_INHERITED, "g0");
+  }
+
+  @Test
+  void archivedMessagesThatNoReplicaHas() {
+    var object = DamagedObject.newBuilder().setName("o").setProblem("o is missing");
+    archiveAt("n2").addDamaged(object);
+    object
+        .getLossBuilder()
+        .setMessages(31)
+        .addRangesBuilder()
+        .setTopic("orders")
+        .setFirstOffset(30)
+        .setMessages(30);
+    archiveAt("n1").addDamaged(object);
+
+    Finding found = only(cluster, Severity.CRITICAL, Kind.ARCHIVE_DAMAGED, "g0");
+    assertTrue(
+        found.found().endsWith("orders queue 0: offsets 30 to 59; 1 more messages"), found::found);
+    assertTrue(found.action().contains("keelmq archive give-up"), found::action);
+
+    archiveAt("n1").getDamagedBuilder(0).getLossBuilder().addUnanswered("n3");
+    assertEquals(
+        "bring back n3, which may have them",
+        only(cluster, Severity.CRITICAL, Kind.ARCHIVE_DAMAGED, "g0").action());
+  }
+
+  @Test
+  void archiveThatAnotherClusterWritesTo() {
+    archiveAt("n1").setContested(true);
+
+    Finding found = only(cluster, Severity.WARNING, Kind.ARCHIVE_CONTESTED, "g0");
+
+    assertTrue(found.action().contains("keelmq archive claim"), found::action);
   }
 
   /** Gives all replicas an archive. */
