@@ -125,7 +125,7 @@ final class ReplicaArchive implements Archiver.Host {
       return;
     }
     if (!busy.compareAndSet(false, true)) {
-      archiver.get().measureLag();
+      quietly(archiver.get()::measureLag);
       return;
     }
     try {
@@ -168,12 +168,18 @@ final class ReplicaArchive implements Archiver.Host {
 
   private void run() {
     try {
-      archiver.orElseThrow().run();
+      quietly(archiver.orElseThrow()::run);
+    } finally {
+      busy.set(false);
+    }
+  }
+
+  private void quietly(Runnable work) {
+    try {
+      work.run();
     } catch (RuntimeException e) {
       // A store or log that fails has already notified its owner.
       LOG.atLevel(stopped ? Level.DEBUG : Level.WARN).log("nothing was archived: {}", e.toString());
-    } finally {
-      busy.set(false);
     }
   }
 
