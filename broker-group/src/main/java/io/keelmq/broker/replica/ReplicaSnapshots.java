@@ -90,7 +90,8 @@ final class ReplicaSnapshots {
             parts,
             leadership,
             disk,
-            new LiveBodies(folder.store(), ledger, parts.messages(), retention.counters()),
+            new LiveBodies(
+                folder.store(), ledger, parts.messages(), retention.counters(), disk::spareBytes),
             commands.proposer::propose);
     var logRetention =
         new LogRetention(

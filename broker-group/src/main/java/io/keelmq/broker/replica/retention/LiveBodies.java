@@ -15,10 +15,13 @@ import io.keelmq.v1.log.HeldKey;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * The bodies that rows refer to, as the archive needs them. Thread-safe. The methods block on the
@@ -90,13 +93,28 @@ public final class LiveBodies {
   private final RowLedger ledger;
   private final MessageLog log;
   private final RetentionCounters counters;
+  private final Supplier<OptionalLong> spareBytes;
 
+  /**
+   * @param spareBytes see {@link LeaderRetention.Host#spareBytes}
+   */
   public LiveBodies(
-      RocksTables store, RowLedger ledger, MessageLog log, RetentionCounters counters) {
+      RocksTables store,
+      RowLedger ledger,
+      MessageLog log,
+      RetentionCounters counters,
+      Supplier<OptionalLong> spareBytes) {
     this.store = store;
     this.ledger = ledger;
     this.log = log;
     this.counters = counters;
+    this.spareBytes = spareBytes;
+  }
+
+  /** For a disk that never fills. */
+  public LiveBodies(
+      RocksTables store, RowLedger ledger, MessageLog log, RetentionCounters counters) {
+    this(store, ledger, log, counters, OptionalLong::empty);
   }
 
   /** All stretches with bodies, oldest first. They do not overlap. */
@@ -162,7 +180,9 @@ public final class LiveBodies {
   }
 
   /**
-   * Copies some bodies that are not archived to the end of the log.
+   * Copies some bodies that are not archived to the end of the log. While the group has no disk
+   * space for bodies, it copies only its spare bytes, and leaves the others where they are. Their
+   * copies could fill the disk before the archive has freed any of it.
    *
    * @param toIndex exclusive
    * @param proposer returns when the outcome is known
@@ -175,17 +195,28 @@ public final class LiveBodies {
             new OldRows(ledger, store.committed()),
             (table, row) -> {
               Body body = Body.of(table, row);
-              return body.run().logIndex() < toIndex && which.test(body);
+              return body.run().logIndex() < toIndex
+                  && which.test(body)
+                  && body.run().storedBytes() <= spareBytes.get().orElse(Long.MAX_VALUE);
             },
             log,
             proposal -> proposal.done().accept(proposer.apply(proposal)),
             counters);
     var isApplied = new AtomicBoolean(true);
+    var usedSpareBytes = new AtomicLong();
     relocation.plan(toIndex - 1);
     while (relocation.isPlanned() && isApplied.get()) {
+      OptionalLong spare = spareBytes.get();
+      long leftBytes = spare.orElse(Long.MAX_VALUE) - usedSpareBytes.get();
+      if (leftBytes <= 0) {
+        break;
+      }
       relocation.next(
-          Relocation.BATCH_BYTES,
-          (outcome, bytes) -> isApplied.set(outcome instanceof ProposalOutcome.Applied));
+          leftBytes,
+          (outcome, bytes) -> {
+            isApplied.set(outcome instanceof ProposalOutcome.Applied);
+            usedSpareBytes.addAndGet(spare.isPresent() ? bytes : 0);
+          });
     }
     return isApplied.get() && ledger.isComplete();
   }
