@@ -23,13 +23,15 @@ class PodmanTest {
 
   private static final String READ = "read --topic orders --from earliest --raw --timeout 2m";
 
-  /** Step 2 of docs/install.md, for one broker with the default settings. */
+  /** Step 2 of docs/install.md, for one broker with an archive in the folder of docs/archive.md. */
   private static final String INSTALL =
       """
       cp /opt/keelmq/deploy/systemd/*.service /etc/systemd/system
       useradd --system --user-group keelmq
       mkdir /etc/keelmq
-      touch /etc/keelmq/broker.properties /etc/keelmq/nameserver.properties
+      touch /etc/keelmq/nameserver.properties
+      install -d -o keelmq /mnt/archive
+      printf '%s\\n' archive.url=file:///mnt/archive archive.after=1s >/etc/keelmq/broker.properties
       systemctl enable --now keelmq-nameserver keelmq-broker
       """;
 
@@ -94,6 +96,7 @@ class PodmanTest {
     machine.run("keelmq cluster init --replicas 1 --wait 2m");
     machine.run("keelmq topic create orders --timeout 1m");
     machine.run("keelmq send --topic orders anchor --timeout 1m");
+    await(() -> machine.run("find /mnt/archive -name *.keel"), found -> !found.isEmpty());
 
     machine.run("systemctl kill --signal KILL keelmq-broker");
     await(() -> show.run("NRestarts"), "1"::equals);
