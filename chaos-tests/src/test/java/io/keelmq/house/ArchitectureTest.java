@@ -352,6 +352,9 @@ class ArchitectureTest {
           "edge.guard.EdgeSecurity",
           // It ends the process, whatever has become of the servers in it.
           "server.Shutdown",
+          // It gives up calls that hang in the kernel, which only real threads and real time can
+          // do.
+          "broker.archive.TimedStore",
           // JRaft creates it, once for the process.
           "broker.replica.jraft.RaftTimers");
 
