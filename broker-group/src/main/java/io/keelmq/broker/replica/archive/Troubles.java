@@ -57,6 +57,9 @@ final class Troubles {
   synchronized void succeeded(Work work) {
     if (errors.remove(work) != null) {
       LOG.info("the archive works again, work={}", work);
+      if (work == Work.READ || work == Work.MARKER) {
+        failedReads.keySet().retainAll(damaged.keySet());
+      }
     }
   }
 

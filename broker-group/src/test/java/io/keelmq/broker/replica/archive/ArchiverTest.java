@@ -285,6 +285,7 @@ class ArchiverTest {
     group.rounds(1);
     assertEquals(0, group.status().getDamagedCount());
     assertEquals("", group.status().getLastError());
+    assertEquals(Optional.empty(), group.messages.archiveFailure(first().logIndex()));
   }
 
   @Test

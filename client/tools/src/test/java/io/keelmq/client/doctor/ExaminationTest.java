@@ -393,7 +393,7 @@ class ExaminationTest {
             .orElseThrow();
     archiveAt("n1")
         .setInheritedObjects(3)
-        .setInheritedUntilMillis(nowMillis + Duration.ofHours(48).plusSeconds(30).toMillis());
+        .setInheritedUntilMillis(nowMillis + Duration.ofDays(2).plusSeconds(30).toMillis());
     Finding note = only(cluster, Severity.NOTE, Kind.ARCHIVE_INHERITED, "g0");
     assertTrue(note.found().endsWith("which leaves 2 days"), note::found);
 
