@@ -88,13 +88,15 @@ public final class ObjectsOfBackups implements BackupObjects {
       return Optional.empty();
     }
     Features features = SnapshotInfo.read(backup.resolve(SnapshotFile.ABOUT)).features();
-    UnsupportedLevelException.require(VERSION, features, "the backup " + backup);
     if (features.level() < Feature.ARCHIVE.level()) {
       return Optional.empty();
     }
-    try (var saved = ReadOnlyRows.open(backup.resolve(SnapshotFile.ROWS))) {
-      return Optional.of(use.of(SavedArchive.read(saved.rows(), manifest)));
-    } catch (StoreException e) {
+    try {
+      UnsupportedLevelException.require(VERSION, features, "the backup " + backup);
+      try (var saved = ReadOnlyRows.open(backup.resolve(SnapshotFile.ROWS))) {
+        return Optional.of(use.of(SavedArchive.read(saved.rows(), manifest)));
+      }
+    } catch (StoreException | UnsupportedLevelException e) {
       throw new IOException(e.getMessage(), e);
     }
   }

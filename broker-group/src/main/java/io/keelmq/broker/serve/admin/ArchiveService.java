@@ -77,7 +77,7 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
       return Optional.of("backup_id: expected 1 to 64 letters, digits, - and _");
     }
     if (request.getUntilMillis() != 0
-        && (request.getUntilMillis() <= context.now()
+        && (request.getUntilMillis() <= context.port().scheduler().wall().millis()
             || request.getUntilMillis() > Timeline.MAX_MILLIS)) {
       return Optional.of(
           "until_millis is %d: expected a time in the future, or 0"
@@ -109,7 +109,7 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
             .setBackupId(request.getBackupId())
             .setFolder(folder)
             .setUntilMillis(request.getUntilMillis())
-            .setKeepMillis(request.getUntilMillis() - context.now());
+            .setKeepMillis(request.getUntilMillis() - context.port().scheduler().wall().millis());
     if (request.getUntilMillis() == 0 || !group.equals(context.group())) {
       return propose(command);
     }
