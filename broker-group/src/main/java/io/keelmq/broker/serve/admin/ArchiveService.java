@@ -101,7 +101,7 @@ public final class ArchiveService extends ArchiveGrpc.ArchiveImplBase {
               .formatted(context.group(), state.features().level(), Feature.BACKUP_HOLDS.level()));
     }
     String group = request.getBrokerGroup().isEmpty() ? context.group() : request.getBrokerGroup();
-    String folder = control.status().plan().orElseThrow().clusterId() + "/" + group;
+    String folder = context.groups().clusterId().orElseThrow() + "/" + group;
     var command = KeepObjects.newBuilder();
     BackupHold.Builder hold =
         command

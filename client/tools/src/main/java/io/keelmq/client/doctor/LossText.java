@@ -36,7 +36,8 @@ public final class LossText {
 
   private static String of(LostRange range) {
     return range.getQueue() < 0
-        ? "%s: %d retries that wait for their time".formatted(range.getTopic(), range.getMessages())
+        ? "%s: %d retries or other pending messages"
+            .formatted(range.getTopic(), range.getMessages())
         : "%s queue %d: offsets %d to %d"
             .formatted(
                 range.getTopic(),
