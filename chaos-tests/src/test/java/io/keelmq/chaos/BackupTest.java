@@ -296,13 +296,14 @@ class BackupTest {
           second.brokers().stream().map(Node::id).toList(),
           client.admin().replicas("g0").stream().map(member -> member.getNode()).toList());
       assertEquals(Map.of(0, 17L), client.admin().offsets(PLACES, JOBS).offsets());
-      try (Producer producer = client.producer().deliveryTimeout(OPEN).open()) {
-        assertEquals(
-            SENT_JOBS,
-            producer.sendSync(OutgoingMessage.builder(JOBS).body("new").build()).offset());
-      }
       var left = new TreeSet<Long>();
-      LongStream.rangeClosed(0, SENT_JOBS).forEach(left::add);
+      LongStream.range(0, SENT_JOBS).forEach(left::add);
+      try (Producer producer = client.producer().deliveryTimeout(OPEN).open()) {
+        long offset = producer.sendSync(OutgoingMessage.builder(JOBS).body("new").build()).offset();
+        assertEquals(
+            client.admin().describeTopic(JOBS).getQueues(0).getHoles(0).getToOffset(), offset);
+        left.add(offset);
+      }
       left.removeAll(acknowledged);
       try (Consumer next = workers(client, left.size())) {
         Map<Long, Integer> attempts = new TreeMap<>();

@@ -140,11 +140,12 @@ record OffsetsAtLeader(ServerContext context) {
       response.setLowestPull(start.lowestPull());
     }
     StateRecords.QueueBounds bounds = state.bounds(topicId, queue);
-    // Only a group without an offset needs this, the one read that no cache answers.
+    // Only a group without an offset needs these reads, which no cache answers.
     if (!response.hasCommittedOffset()) {
       state
           .runs(topicId, queue, bounds.firstOffset(), 1)
           .forEach(run -> response.setFirstStoreMillis(run.timeMillis()));
+      response.setGapOffsets(state.holes(topicId, queue).countGaps(0, bounds.firstOffset()));
     }
     return new Answer.Final<>(
         response.setFirstOffset(bounds.firstOffset()).setEndOffset(bounds.endOffset()).build());

@@ -441,8 +441,9 @@ public final class Subscriptions {
   private boolean isYoung(Subscription at) {
     long startMillis = startMillis(tables, at.groupId(), at.topicId());
     return youngMillis(tables, at.groupId(), at.topicId()).stream()
-        .anyMatch(
-            age -> Queues.offsetAt(tables, at.topicId(), at.queue(), startMillis - age + 1) == 0);
+        .map(age -> Queues.offsetAt(tables, at.topicId(), at.queue(), startMillis - age + 1))
+        // In a queue that was restored empty, the first message follows a gap.
+        .anyMatch(first -> HoleIndex.of(tables, at).countGaps(0, first) == first);
   }
 
   private long latest(Subscription at, long startMillis) {

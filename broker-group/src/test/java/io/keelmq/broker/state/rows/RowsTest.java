@@ -9,6 +9,7 @@ import io.keelmq.broker.state.model.Checks;
 import io.keelmq.broker.state.model.ConsumerGroupSettings;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.model.DeadLetterReason;
+import io.keelmq.broker.state.model.Hole;
 import io.keelmq.broker.state.model.LeaseId;
 import io.keelmq.broker.state.model.OffsetSet;
 import io.keelmq.broker.state.model.RemovalStage;
@@ -37,12 +38,29 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Rows in existing stores: this version must read the bytes of older versions and write them
  * unchanged.
  */
 class RowsTest {
+
+  @ParameterizedTest
+  @CsvSource({
+    // The row of feature level 7: index, time, position, size and count.
+    "EXPIRED, 5, ffffffffffffffff 0000000000000009 00000000 00000000 00000005",
+    "LOST, 5, fffffffffffffffe 0000000000000009 00000000 0000000000000005",
+    "GAP, 77309411328, fffffffffffffffd 0000000000000009 00000000 0000001200000000"
+  })
+  void theRowOfAHoleKeepsItsBytes(Hole.Kind kind, long size, String hex) {
+    var hole = StateRecords.StoredRun.of(new Hole(kind, 3, 3 + size), 9);
+    byte[] row = HexFormat.of().parseHex(hex.replace(" ", ""));
+
+    assertArrayEquals(row, Rows.run(hole));
+    assertEquals(hole, Rows.run(3, row));
+  }
 
   private static byte[] hex(String bytes) {
     return HexFormat.of().parseHex(bytes.replace(" ", ""));

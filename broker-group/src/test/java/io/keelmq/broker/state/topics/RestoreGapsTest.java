@@ -208,6 +208,18 @@ class RestoreGapsTest {
   }
 
   @Test
+  void aQueueThatWasRestoredEmptyIsYoungForANewGroup() {
+    script.topic(TOPIC, 1);
+    script.restoreAfter(0).apply(StateScript.batch("p", 1, StateScript.run(TOPIC, 0, 3)));
+
+    script
+        .at(1_000)
+        .apply(TestCommands.startSubscription("pops", TOPIC, 0, OptionalLong.of(600_000)));
+
+    assertEquals(3, script.lag("pops", TOPIC).lag());
+  }
+
+  @Test
   void manyQueuesAreWrittenInSeveralBatches() {
     IntStream.range(0, 20).forEach(topic -> script.topic("t" + topic, Limits.MAX_QUEUES));
     var commits = new AtomicInteger();

@@ -74,12 +74,14 @@ record ChainPosition(QueueChain chain, SortedMap<Integer, GetPositionResponse> l
 
   /**
    * RocketMQ starts a new group at offset 0 while that message is in memory. Programs rely on it.
+   * In a queue that was restored empty, the first message follows a gap.
    */
   boolean isYoung(long oldestMillis) {
-    return firstOffset() == 0
+    return joined(link -> link.getFirstOffset() - link.getGapOffsets()) == 0
         && links.values().stream()
-            .allMatch(
-                link -> link.getEndOffset() == 0 || link.getFirstStoreMillis() > oldestMillis);
+            .allMatch(link ->
+                link.getEndOffset() == link.getGapOffsets()
+                    || link.getFirstStoreMillis() > oldestMillis);
   }
 
   /** Deleted messages of an earlier link must not take the group back from a later one. */

@@ -37,6 +37,7 @@ class RestoredPullsTest {
     cluster.reportFirstGroup();
     cluster.group.raised().showTime();
     cluster.createTopic("t", 1);
+    cluster.createTopic("empty", 1);
     List.of("a", "b", "c").forEach(this::send);
     cluster.group.apply(
         TestCommands.setOffsets("g", "t", List.of(TestCommands.commit(0, 2, Commands.ANY_EPOCH))));
@@ -89,6 +90,17 @@ class RestoredPullsTest {
   }
 
   @Test
+  void aNewGroupGetsTheFirstMessagesOfAQueueThatWasRestoredEmpty() {
+    send("empty", "young");
+
+    var fields = Map.of("consumerGroup", "new", "topic", "empty", "queueId", "0");
+    var start = client.call(RequestCode.GET_OFFSET.number(), fields);
+
+    assertEquals("0", start.field("offset"));
+    assertEquals(List.of("young"), bodies(pull("new", "empty", next(pull("new", "empty", 0)))));
+  }
+
+  @Test
   void aPullPassesALostMessage() {
     cluster.group.giveUp("t", 1);
 
@@ -96,6 +108,10 @@ class RestoredPullsTest {
   }
 
   private void send(String body) {
+    send("t", body);
+  }
+
+  private void send(String topic, String body) {
     var message = Message.newBuilder().setMessageId(body).setBody(ByteString.copyFromUtf8(body));
     var _ =
         cluster
@@ -103,7 +119,7 @@ class RestoredPullsTest {
             .send(
                 SendRequest.newBuilder()
                     .setClientId("p")
-                    .setTopic("t")
+                    .setTopic(topic)
                     .setMessage(message)
                     .build());
   }
