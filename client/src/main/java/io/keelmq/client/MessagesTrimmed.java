@@ -11,6 +11,9 @@ import io.keelmq.v1.Code;
  * <p>The messages of expired lite topics are reported likewise if they were the oldest of their
  * queue. Those between other messages are skipped without a report.
  *
+ * <p>Archived messages that an operator has given up are reported too. The gap in the offsets after
+ * a restore is not.
+ *
  * <p>It also reports the queues of a broker group that was removed before the reader had read to
  * their end, or while the reader was disconnected. The range then has the offsets that the reader
  * knew of, and may be empty.

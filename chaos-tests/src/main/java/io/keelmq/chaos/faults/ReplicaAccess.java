@@ -149,7 +149,10 @@ public final class ReplicaAccess extends ReplicaConnection {
           unpack(batch, to);
           next.put(batch.getQueue(), batch.getFirstOffset() + batch.getCount());
         } else if (event.hasTrimmed()) {
-          onTrimmed.accept(event.getTrimmed());
+          // The gap after a restore is no loss.
+          if (event.getTrimmed().getGapOffsets() == 0) {
+            onTrimmed.accept(event.getTrimmed());
+          }
           next.put(event.getTrimmed().getQueue(), event.getTrimmed().getFirstOffset());
         }
       }

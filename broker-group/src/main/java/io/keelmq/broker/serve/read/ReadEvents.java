@@ -3,6 +3,7 @@ package io.keelmq.broker.serve.read;
 import com.google.protobuf.UnsafeByteOperations;
 import io.keelmq.broker.MessageLog;
 import io.keelmq.broker.serve.rpc.ReplyMapper;
+import io.keelmq.broker.state.model.Hole;
 import io.keelmq.broker.state.model.QueueHoles;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.v1.CaughtUp;
@@ -13,6 +14,8 @@ import io.keelmq.v1.Trimmed;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.function.LongFunction;
 
 /** The events of a read stream. Stateless. */
@@ -20,13 +23,18 @@ final class ReadEvents {
 
   private ReadEvents() {}
 
-  static ReadResponse opened(List<ReadStarts.Start> starts) {
+  static ReadResponse opened(List<ReadStarts.Start> starts, IntFunction<QueueHoles> holes) {
     var ranges = ReadOpened.newBuilder();
     for (var start : starts) {
+      // Clients report the offsets up to the start as lost, so it is not beyond a gap.
+      long startOffset =
+          firstGap(holes.apply(start.queue()), start.wanted(), start.start())
+              .map(Hole::fromOffset)
+              .orElse(start.start());
       ranges.addQueues(
           ReadOpened.QueueRange.newBuilder()
               .setQueue(start.queue())
-              .setStartOffset(start.start())
+              .setStartOffset(startOffset)
               .setFirstOffset(start.bounds().firstOffset())
               .setEndOffset(start.bounds().endOffset()));
     }
@@ -34,15 +42,25 @@ final class ReadEvents {
   }
 
   /**
+   * The event for the first offsets of a range without messages. A gap has an event of its own,
+   * because readers count the offsets of the others as messages.
+   *
    * @param isRetained whether the offsets are after the queue's first one
    */
   static ReadResponse trimmed(
       QueueHoles holes, long fromOffset, long toOffset, boolean isRetained) {
-    Trimmed.Builder range = ReplyMapper.trimmed(holes, fromOffset, toOffset);
-    long mayBeLost = isRetained ? holes.count(fromOffset, toOffset) : toOffset - fromOffset;
-    return ReadResponse.newBuilder()
-        .setTrimmed(range.setExpired(mayBeLost == range.getGapOffsets()))
-        .build();
+    long end =
+        firstGap(holes, fromOffset, toOffset)
+            .map(gap -> gap.fromOffset() > fromOffset ? gap.fromOffset() : gap.toOffset())
+            .orElse(toOffset);
+    Trimmed.Builder range = ReplyMapper.trimmed(holes, fromOffset, end);
+    boolean losesNothing =
+        range.getGapOffsets() > 0 || (isRetained && holes.count(fromOffset, end) == 0);
+    return ReadResponse.newBuilder().setTrimmed(range.setExpired(losesNothing)).build();
+  }
+
+  private static Optional<Hole> firstGap(QueueHoles holes, long fromOffset, long toOffset) {
+    return holes.between(fromOffset, toOffset).stream().filter(Hole::isGap).findFirst();
   }
 
   static ReadResponse caughtUp() {

@@ -113,8 +113,6 @@ public final class ReadStarts {
                   + " for more")
               .formatted(queue, bounds.endOffset(), wanted));
     }
-    // Clients report a start after their offset as a loss, and a gap is none.
-    boolean losesNothing = state.holes(topic.id(), queue).skipGap(wanted) >= bounds.firstOffset();
-    return new Start(queue, wanted, losesNothing ? wanted : bounds.firstOffset(), bounds);
+    return new Start(queue, wanted, Math.max(wanted, bounds.firstOffset()), bounds);
   }
 }

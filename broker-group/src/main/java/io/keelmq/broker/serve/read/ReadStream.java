@@ -275,7 +275,7 @@ public final class ReadStream implements UnreadBytes.Reader {
           request.getFollow() ? Long.MAX_VALUE : start.bounds().endOffset());
     }
     opened = true;
-    caller.onNext(ReadEvents.opened(starts));
+    caller.onNext(ReadEvents.opened(starts, queue -> state.holes(topicId, queue)));
     if (request.getFollow()) {
       // Begins to watch the topic, which may have changed since it was looked up.
       checkTopic = true;
@@ -444,10 +444,10 @@ public final class ReadStream implements UnreadBytes.Reader {
   }
 
   private void pass(ReadCursor cursor, StateView state, long toOffset, boolean isRetained) {
-    caller.onNext(
-        ReadEvents.trimmed(
-            state.holes(topicId, cursor.queue()), cursor.next, toOffset, isRetained));
-    cursor.moveTo(toOffset);
+    ReadResponse event =
+        ReadEvents.trimmed(state.holes(topicId, cursor.queue()), cursor.next, toOffset, isRetained);
+    caller.onNext(event);
+    cursor.moveTo(event.getTrimmed().getFirstOffset());
     reportedCaughtUp = false;
   }
 

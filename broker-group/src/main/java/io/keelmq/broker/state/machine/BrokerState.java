@@ -2,6 +2,7 @@ package io.keelmq.broker.state.machine;
 
 import io.keelmq.broker.state.leases.AwaitedMessageGroups;
 import io.keelmq.broker.state.leases.FinishedLetters;
+import io.keelmq.broker.state.leases.GivenUpMessages;
 import io.keelmq.broker.state.leases.Grants;
 import io.keelmq.broker.state.leases.LeaseStep;
 import io.keelmq.broker.state.leases.LeaseWithdrawals;
@@ -9,7 +10,6 @@ import io.keelmq.broker.state.leases.Leases;
 import io.keelmq.broker.state.leases.LiteGroups;
 import io.keelmq.broker.state.leases.LiteSubscriptions;
 import io.keelmq.broker.state.leases.LiteSweep;
-import io.keelmq.broker.state.leases.LostMessages;
 import io.keelmq.broker.state.leases.MissedSweep;
 import io.keelmq.broker.state.leases.Redeliveries;
 import io.keelmq.broker.state.leases.ResetSkips;
@@ -128,7 +128,7 @@ public final class BrokerState {
   private final FeatureLevels levels;
   private final Relocations relocations;
   private final Trims trims;
-  private final LostMessages lostMessages;
+  private final GivenUpMessages givenUp;
   private final QueueLocks locks;
   private final Retries retries;
   private final RetryMarks retryMarks;
@@ -211,7 +211,7 @@ public final class BrokerState {
     this.levels = new FeatureLevels(this.tables);
     this.relocations = new Relocations(this.tables);
     this.trims = new Trims(this.tables, deadlines);
-    this.lostMessages = new LostMessages(this.tables, leases, retryDrops);
+    this.givenUp = new GivenUpMessages(this.tables, leases, retryDrops);
     var redeliveries = new Redeliveries(this.tables, leases, queues, retryTopics);
     this.finishedLetters = new FinishedLetters(this.tables, trims, redeliveries);
     this.leaseWithdrawals = new LeaseWithdrawals(this.tables, leases);
@@ -440,7 +440,7 @@ public final class BrokerState {
       case CHANGE_ARCHIVE -> ArchiveRows.change(tables, entry, command.getChangeArchive());
       case RECORD_STORE -> StoreRow.replace(tables, command.getRecordStore().getRecord());
       case KEEP_OBJECTS -> BackupHolds.change(tables, entry, command.getKeepObjects());
-      case GIVE_UP_BODIES -> lostMessages.apply(entry, command.getGiveUpBodies());
+      case GIVE_UP_BODIES -> givenUp.apply(entry, command.getGiveUpBodies());
       case TRIM_QUEUES -> trim(entry, command.getTrimQueues());
       case RECORD_MEMBERS,
           JOIN_REPLICA,

@@ -49,7 +49,7 @@ import java.util.stream.Stream;
  *
  * <p>Owned by the apply thread.
  */
-public record LostMessages(Tables tables, Leases leases, RetryDrops retries) {
+public record GivenUpMessages(Tables tables, Leases leases, RetryDrops retries) {
 
   private record Queue(Topic topic, int number) {}
 

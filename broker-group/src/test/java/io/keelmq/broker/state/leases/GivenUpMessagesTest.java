@@ -31,7 +31,7 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** The topic has three runs of ten messages, and the second one is lost. */
-class LostMessagesTest {
+class GivenUpMessagesTest {
 
   private static final String RETRIES = "%RETRY%puller";
 
@@ -126,7 +126,7 @@ class LostMessagesTest {
   }
 
   @Test
-  void aMessageGroupContinuesAfterItsLostMessages() {
+  void aMessageGroupContinuesAfterItsGivenUpMessages() {
     begin(true);
     leases.ack(leases.grantTo(10).getFirst().id());
     leases.grantTo(12);
@@ -186,7 +186,7 @@ class LostMessagesTest {
   }
 
   @Test
-  void aNameContinuesAfterItsLostMessagesWhichDoNotCountAgainWhenItExpires() {
+  void aNameContinuesAfterItsGivenUpMessagesWhichDoNotCountAgainWhenItExpires() {
     script.apply(LiteScript.createTopic(0, 60_000));
     var lite = LiteScript.bound(script, "names", LiteBinding.to(LiteScript.TOPIC), 3);
     script.apply(TestCommands.createConsumerGroup("all", ConsumptionKind.LEASE));

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Streams across holes. The topic begins with three messages of one message group. */
-class HolesTest {
+class StreamHolesTest {
 
   private final ApiCluster cluster = new ApiCluster(1, 3);
 
@@ -121,7 +121,7 @@ class HolesTest {
     assertEquals(List.of("passed", "[d]"), read(40));
     purge(gap + 3);
     assertEquals(List.of("passed", "[d]"), read(40));
-    assertEquals(List.of("lost 1", "[d]"), read(2));
+    assertEquals(List.of("lost 1", "passed", "[d]"), read(2));
   }
 
   @Test
@@ -189,14 +189,18 @@ class HolesTest {
     while (!events.contains("[d]")) {
       ReadResponse event = reader.response();
       Trimmed range = event.getTrimmed();
-      if (event.hasBatch()) {
+      if (event.hasOpened()) {
+        // A client counts the offsets up to the start as lost.
+        assertEquals(
+            Math.max(offset, firstOffset() > 0 ? 3 : 0),
+            event.getOpened().getQueues(0).getStartOffset());
+      } else if (event.hasBatch()) {
         events.add(TestReader.bodies(event.getBatch()).toString());
       } else if (event.hasTrimmed()) {
         events.add(
             range.getExpired()
                 ? "passed"
-                : "lost "
-                    + (range.getFirstOffset() - range.getWantedOffset() - range.getGapOffsets()));
+                : "lost " + (range.getFirstOffset() - range.getWantedOffset()));
       }
     }
     return events;
@@ -207,6 +211,10 @@ class HolesTest {
         .admin(0)
         .describeConsumerGroup(
             DescribeConsumerGroupRequest.newBuilder().setConsumerGroup("g").build());
+  }
+
+  private long firstOffset() {
+    return cluster.group.state().bounds(topicId(), 0).firstOffset();
   }
 
   private long topicId() {
