@@ -170,6 +170,14 @@ public final class RocksTables implements Tables, AutoCloseable {
     commits.increment();
   }
 
+  /** Commits for a tool that writes rows without a log, and flushes when that is due. May block. */
+  public void commitWithoutLog() {
+    commit();
+    if (flushDue()) {
+      flushAndWait();
+    }
+  }
+
   private void writeBatch() {
     try (var writes = new WriteBatch()) {
       committed.reading(rocks -> {

@@ -59,6 +59,19 @@ class LargeTablesTest {
     tables.close();
   }
 
+  /** The gaps of a million queues are more than a store may leave unflushed. */
+  @Test
+  void aToolWithoutALogWritesAnyNumberOfRows() {
+    int rows = 1 + (int) (RocksOptions.FLUSH_LIMIT_BYTES >> 20);
+
+    for (int queue = 0; queue < rows; queue++) {
+      tables.put(Table.CATALOG, Keys.queue(9, queue), new byte[1 << 20]);
+      tables.commitWithoutLog();
+    }
+
+    assertEquals(1 << 20, tables.get(Table.CATALOG, Keys.queue(9, 0)).orElseThrow().length);
+  }
+
   @Test
   void aReadOfAQueueStepsOverNoTrimmedRun() {
     // Queues 0 and 2 have one run left, queue 1 has none.
