@@ -111,12 +111,6 @@ public final class LiveBodies {
     this.spareBytes = spareBytes;
   }
 
-  /** For a disk that never fills. */
-  public LiveBodies(
-      RocksTables store, RowLedger ledger, MessageLog log, RetentionCounters counters) {
-    this(store, ledger, log, counters, OptionalLong::empty);
-  }
-
   /** All stretches with bodies, oldest first. They do not overlap. */
   public List<Stretch> stretches() {
     return ledger.bodies().orElseThrow(NotCounted::new).stream()

@@ -66,6 +66,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -109,6 +110,9 @@ final class ArchivedGroup implements AutoCloseable {
 
   /** Where this replica's way to the store ends. */
   Path mount;
+
+  /** Present while the disks are too full for sends. */
+  OptionalLong spareBytes = OptionalLong.empty();
 
   Duration grace = GRACE;
   Optional<Duration> after = Optional.of(AFTER);
@@ -247,7 +251,7 @@ final class ArchivedGroup implements AutoCloseable {
   }
 
   LiveBodies bodies() {
-    return new LiveBodies(rows, ledger, local, new RetentionCounters());
+    return new LiveBodies(rows, ledger, local, new RetentionCounters(), () -> spareBytes);
   }
 
   void createTopic(String name, long retentionMillis) {

@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.commons.io.file.PathUtils;
@@ -38,6 +39,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ArchiverTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
@@ -380,6 +383,29 @@ class ArchiverTest {
     group.settle();
     assertEquals(List.of(timer), group.runs(Table.HELD));
     assertEquals(0, group.status().getLagBytes());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"99, 0", "200, 2"})
+  void aFullDiskArchivesTheTimersWhoseCopiesDoNotFit(long spareBytes, int copied) {
+    for (int i = 0; i < 5; i++) {
+      group.sendDelayed("t", 0, Duration.ofDays(2));
+    }
+    group.sendMany(0);
+    group.spareBytes = OptionalLong.of(spareBytes);
+
+    group.settle();
+
+    assertEquals(
+        5 - copied,
+        group.runs(Table.HELD).stream()
+            .filter(timer -> group.messages.isArchived(timer.logIndex()))
+            .count());
+    assertEquals(List.of(), group.unreadable());
+    group.pass(Duration.ofDays(2));
+    group.settle();
+    assertEquals(List.of(), group.runs(Table.HELD));
+    assertEquals(List.of(), group.unreadable());
   }
 
   @Test
