@@ -15,6 +15,7 @@ import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.StateRecords.ConsumerGroup;
 import io.keelmq.broker.state.model.StateRecords.Cursor;
+import io.keelmq.broker.state.model.StateRecords.HeldRun;
 import io.keelmq.broker.state.model.StateRecords.StoredRun;
 import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
@@ -40,6 +41,7 @@ import java.util.LinkedHashSet;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -59,6 +61,7 @@ public record GivenUpMessages(Tables tables, Leases leases, RetryDrops retries) 
           Rejection.INVALID,
           command.getBodiesCount() + " bodies: expected at most " + Limits.MAX_LOST_BODIES);
     }
+    LeaseStep step = leases.begin(entry);
     var runs = new LinkedHashMap<Queue, SortedMap<Long, StoredRun>>();
     for (LostBody body : command.getBodiesList()) {
       var address = new BodyAddress(body.getLogIndex(), body.getPosition());
@@ -67,7 +70,7 @@ public record GivenUpMessages(Tables tables, Leases leases, RetryDrops retries) 
             .ifPresent(topic ->
                 HeldMessages.run(tables, topic.id(), HeldId.of(body.getHeld().getHeld()))
                     .filter(held -> held.run().address().equals(address))
-                    .ifPresent(held -> retries.loseHeld(entry, topic, held)));
+                    .ifPresent(held -> giveUp(entry, step, topic, held)));
         continue;
       }
       RunKey key = body.getRun();
@@ -84,7 +87,6 @@ public record GivenUpMessages(Tables tables, Leases leases, RetryDrops retries) 
                       runs.computeIfAbsent(new Queue(topic, key.getQueue()), _ -> new TreeMap<>())
                           .put(run.firstOffset(), run)));
     }
-    LeaseStep step = leases.begin(entry);
     runs.forEach((queue, lost) -> giveUp(entry, step, queue, lost.values()));
     return new Outcome(new Reply.Done(), step.end());
   }
@@ -102,21 +104,43 @@ public record GivenUpMessages(Tables tables, Leases leases, RetryDrops retries) 
     // The group of a retry topic has counted its retries at their original topics.
     long ownerId = RetryTopics.groupId(tables, topic);
     OffsetSet copies = offsets(runs.stream().filter(run -> run.source().isEmpty()));
+    forEachGroup(
+        topic,
+        group -> {
+          var at = new Subscription(topic.id(), group.id(), queue.number());
+          // A group that selects names counts an unread message when it gets there.
+          if (!group.settings().selectsNames(topic)) {
+            countUnread(entry, at, group, group.id() == ownerId ? copies : lost, expired);
+          }
+          if (group.kind() == ConsumptionKind.LEASE) {
+            step.open(at).ifPresent(open -> endLeases(step, open, lost));
+          }
+        });
+  }
+
+  /** All groups miss a delayed message. They were not owed an undecided one. */
+  private void giveUp(LogEntryInfo entry, LeaseStep step, Topic topic, HeldRun held) {
+    retries.loseHeld(entry, topic, held).forEach(step::add);
+    if (!held.half() && !held.timer().cancels() && !RetryTopics.isPart(tables, topic)) {
+      forEachGroup(
+          topic,
+          group ->
+              new MissedMessages(tables)
+                  .add(
+                      new Subscription(topic.id(), group.id(), held.queue()),
+                      Cause.LOST,
+                      held.run().count(),
+                      entry.timeMillis()));
+    }
+  }
+
+  private void forEachGroup(Topic topic, Consumer<ConsumerGroup> action) {
     for (OptionalLong id = Deletions.groupAfter(tables, topic.id(), 0);
         id.isPresent();
         id = Deletions.groupAfter(tables, topic.id(), id.getAsLong())) {
       ConsumerGroups.find(tables, id.getAsLong())
           .filter(group -> Subscriptions.hasPosition(tables, group.id(), topic.id()))
-          .ifPresent(group -> {
-            var at = new Subscription(topic.id(), group.id(), queue.number());
-            // A group that selects names counts an unread message when it gets there.
-            if (!group.settings().selectsNames(topic)) {
-              countUnread(entry, at, group, group.id() == ownerId ? copies : lost, expired);
-            }
-            if (group.kind() == ConsumptionKind.LEASE) {
-              step.open(at).ifPresent(open -> endLeases(step, open, lost));
-            }
-          });
+          .ifPresent(action);
     }
   }
 

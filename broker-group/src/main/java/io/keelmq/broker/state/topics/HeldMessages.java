@@ -322,6 +322,21 @@ public final class HeldMessages {
             new Reply.Done(), ended(entry, Ending.RECALLED, topic.get().id(), id, held.get()));
   }
 
+  /** Ends a pending message of any kind whose body is lost. A half message is rolled back. */
+  List<Effect> giveUp(LogEntryInfo entry, Topic topic, HeldId id) {
+    HeldRow row = find(tables, topic.id(), id).orElseThrow();
+    if (removeFromOutbox(topic.id(), id, row)) {
+      return List.of();
+    }
+    RetryIndex.released(tables, topic, id, row);
+    remove(topic.id(), id, row);
+    if (!row.half()) {
+      return List.of();
+    }
+    remember(entry, topic.id(), id, rolledBack(row));
+    return List.of(ended(entry, Ending.ROLLED_BACK, topic.id(), id, row));
+  }
+
   /** Commits or rolls back a half message. */
   public Outcome end(LogEntryInfo entry, EndTransaction command) {
     HeldId id = HeldId.of(command.getHeld());
@@ -396,13 +411,20 @@ public final class HeldMessages {
           command.getHeldCount() + " runs: expected at most " + Limits.MAX_FORWARDED_RUNS);
     }
     for (HeldId id : command.getHeldList().stream().map(HeldId::of).toList()) {
-      Optional<HeldRow> row = find(tables, command.getTopicId(), id);
-      if (row.isPresent() && Outbox.remove(tables, command.getTopicId(), id, row.get())) {
-        tables.delete(Table.HELD, Keys.held(command.getTopicId(), id));
-        counters.add(Counters.HELD, -1);
-      }
+      find(tables, command.getTopicId(), id)
+          .ifPresent(row -> removeFromOutbox(command.getTopicId(), id, row));
     }
     return Outcome.of(new Reply.Done());
+  }
+
+  /** Returns whether the message was there. It has neither a timer nor a key any more. */
+  private boolean removeFromOutbox(long topicId, HeldId id, HeldRow row) {
+    boolean wasThere = Outbox.remove(tables, topicId, id, row);
+    if (wasThere) {
+      tables.delete(Table.HELD, Keys.held(topicId, id));
+      counters.add(Counters.HELD, -1);
+    }
+    return wasThere;
   }
 
   /** Whether a half message was committed, for as long as its decision is remembered. */

@@ -1,5 +1,6 @@
 package io.keelmq.broker.state.topics;
 
+import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.Limits;
 import io.keelmq.broker.state.model.LogEntryInfo;
 import io.keelmq.broker.state.model.Missed;
@@ -128,15 +129,10 @@ public record RetryDrops(Tables tables, Deadlines deadlines, HeldMessages held) 
     retriesOf(part, at, offset).forEach(retry -> drop(entry, part, retry));
   }
 
-  /**
-   * Ends a delayed row whose body is lost. Does nothing with a half message, whose body is never
-   * archived.
-   */
-  public void loseHeld(LogEntryInfo entry, Topic topic, HeldRun lost) {
-    var recall = RecallMessage.newBuilder().setTopic(topic.name()).setHeld(lost.id().toProto());
-    if (held.recall(entry, recall.build()).reply() instanceof Reply.Done) {
-      countLost(entry, topic, lost.queue(), lost.run());
-    }
+  /** Ends a pending message whose body is lost, and counts it if it is a retry. */
+  public List<Effect> loseHeld(LogEntryInfo entry, Topic topic, HeldRun lost) {
+    countLost(entry, topic, lost.queue(), lost.run());
+    return held.giveUp(entry, topic, lost.id());
   }
 
   /** Ends a retry or a dead letter whose body is lost. Call it while the run is stored. */

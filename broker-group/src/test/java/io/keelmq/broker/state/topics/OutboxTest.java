@@ -5,19 +5,24 @@ import static io.keelmq.broker.state.testing.StateScript.expectRejected;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.keelmq.broker.state.model.Commands;
 import io.keelmq.broker.state.model.Effect;
 import io.keelmq.broker.state.model.HeldId;
+import io.keelmq.broker.state.model.Missed;
 import io.keelmq.broker.state.model.Placing;
 import io.keelmq.broker.state.model.Rejection;
 import io.keelmq.broker.state.model.Reply;
 import io.keelmq.broker.state.model.Spread;
 import io.keelmq.broker.state.model.StateRecords.HeldRun;
+import io.keelmq.broker.state.model.TimerOptions;
 import io.keelmq.broker.state.model.TopicType;
 import io.keelmq.broker.state.testing.Spreads;
 import io.keelmq.broker.state.testing.StateScript;
 import io.keelmq.broker.state.testing.TestCommands;
+import io.keelmq.v1.log.GiveUpBodies;
 import io.keelmq.v1.log.LogCommand;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,6 +63,35 @@ class OutboxTest {
     assertEquals(
         List.of(second, notDue),
         script.view.held(topicId, Optional.empty(), 9).stream().map(HeldRun::id).toList());
+  }
+
+  @Test
+  void pendingMessagesOfEachKindAreGivenUp() {
+    script.raised().apply(TestCommands.subscribeGroup("g", TOPIC));
+    hold(delay(1_000));
+    hold(delay(9_000).with(new TimerOptions("key", false, 0)));
+    HeldId half = hold(Placing.onCommit(0));
+    Spreads.placed(move(List.of(-1L, 0L)));
+    script.at(2_000).apply(TestCommands.advanceTime());
+    assertEquals(1, outbox().size());
+    var command = GiveUpBodies.newBuilder();
+    script
+        .view
+        .held(topicId, Optional.empty(), 9)
+        .forEach(held ->
+            command.addBodies(
+                TestCommands.lost(held.run()).setHeld(TestCommands.heldKey(topicId, held.id()))));
+
+    script.apply(Commands.of(command));
+    script.apply(Commands.of(command));
+
+    assertEquals(0, script.view.heldCounts().waiting());
+    assertEquals(Optional.empty(), script.view.outboxAfter(0, 0));
+    assertEquals(Optional.empty(), TimerKeys.find(script.tables, topicId, "key"));
+    assertEquals(Map.of(Missed.Cause.LOST, 2L), script.missed("g", TOPIC));
+    expectRejected(
+        Rejection.TRANSACTION_DECIDED,
+        script.apply(TestCommands.endTransaction(TOPIC, half, true)));
   }
 
   @Test
