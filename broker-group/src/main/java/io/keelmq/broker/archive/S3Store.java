@@ -28,6 +28,7 @@ final class S3Store implements ObjectStore {
    * @param content empty if the object ends before the end of the range
    * @param objectBytes 0 if it ends before the beginning, and the store does not say where
    */
+  @SuppressWarnings("ArrayRecordComponent")
   private record Range(byte[] content, long objectBytes) {}
 
   private final S3Calls calls;

@@ -295,7 +295,8 @@ public final class RestoredFolders implements BackupRestorer {
     try (RocksTables tables = RocksTables.open(work.resolve(STORE))) {
       new RestoredArchive(source.folder(), source.manifest(), tables)
           .prepare(source.plan().clusterId(), archive.store());
-      BrokerState.beginNewCluster(tables, Scheduler.SYSTEM.wall().millis(), tables::commit);
+      BrokerState.beginNewCluster(
+          tables, Scheduler.SYSTEM.wall().millis(), tables::commitWithoutLog);
       tables.commit();
       tables.checkpoint(work.resolve(ROWS));
       return new StateView(tables.committed()).features();
