@@ -1,7 +1,13 @@
 package io.keelmq.broker.state.topics;
 
+import io.keelmq.broker.state.model.ConsumptionKind;
+import io.keelmq.broker.state.model.Subscription;
 import io.keelmq.broker.state.model.Topic;
 import io.keelmq.broker.state.rows.Counters;
+import io.keelmq.broker.state.table.Keys;
+import io.keelmq.broker.state.table.RowReader;
+import io.keelmq.broker.state.table.Table;
+import io.keelmq.broker.state.table.TableReads;
 import io.keelmq.broker.state.table.Tables;
 
 /**
@@ -17,6 +23,11 @@ import io.keelmq.broker.state.table.Tables;
  * behind, the least gap still covers the old cluster: it is over a week at 100,000 messages a
  * second. If a clock is ahead, the bound on the sum keeps all offsets below 2^53, which JavaScript
  * can represent.
+ *
+ * <p>A gap does not help with a message that a Remoting consumer has failed since the backup. It
+ * has read on, and its retry was stored only in the old cluster. So each queue with a commit awaits
+ * a pull as after a reset, and the broker leads the consumer that brings another offset to that
+ * commit.
  *
  * <p>Stateless.
  */
@@ -59,6 +70,30 @@ public final class RestoreGaps {
           }
         }
       }
+    }
+    awaitPulls(tables, commit);
+  }
+
+  private static void awaitPulls(Tables tables, Runnable commit) {
+    var starts = new QueueStarts(tables);
+    byte[] prefix = Keys.committedOfTopic(0);
+    byte[] end = Keys.committedOfTopic(Long.MAX_VALUE);
+    for (var rows = tables.range(Table.CATALOG, prefix, end, QUEUES_PER_COMMIT);
+        !rows.isEmpty();
+        rows =
+            tables.range(Table.CATALOG, Keys.after(rows.getLast().key()), end, QUEUES_PER_COMMIT)) {
+      for (TableReads.Row row : rows) {
+        var key = new RowReader(row.key()).skip(1);
+        var at = new Subscription(key.int64(), key.int64(), key.int32());
+        // The rows of deleted topics and groups are removed over time.
+        if (Topics.find(tables, at.topicId()).isPresent()
+            && ConsumerGroups.find(tables, at.groupId())
+                .filter(group -> group.kind() == ConsumptionKind.OFFSET)
+                .isPresent()) {
+          starts.reset(at);
+        }
+      }
+      commit.run();
     }
   }
 

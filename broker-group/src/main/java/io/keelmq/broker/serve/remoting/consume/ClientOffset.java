@@ -23,6 +23,9 @@ final class ClientOffset {
 
   private static final long NONE = -1;
 
+  /** A restore acts like a reset, also in the first epoch. No commit with this epoch counts. */
+  private static final long BEFORE_FIRST_EPOCH = Long.MIN_VALUE;
+
   /**
    * The queue, broker group and topic from which a pull has read. A topic that is created again has
    * another id, or other queues.
@@ -472,7 +475,9 @@ final class ClientOffset {
 
   /** Takes the epochs from before the last reset, so that the next request reveals that reset. */
   private void missedReset(ChainPosition found) {
-    found.epochs().forEach((queue, epoch) -> epochs.put(queue, Math.max(0, epoch - 1)));
+    found
+        .epochs()
+        .forEach((queue, epoch) -> epochs.put(queue, epoch > 0 ? epoch - 1 : BEFORE_FIRST_EPOCH));
   }
 
   /** Whether the client has chosen this offset by its {@code consumeFromWhere}. */

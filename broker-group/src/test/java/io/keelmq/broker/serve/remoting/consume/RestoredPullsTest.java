@@ -14,6 +14,7 @@ import io.keelmq.remoting.ResponseCode;
 import io.keelmq.testing.RemotingTestClient;
 import io.keelmq.v1.Message;
 import io.keelmq.v1.SendRequest;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The backup has the messages a, b and c, and the group "g" has committed the first two. */
@@ -50,16 +50,39 @@ class RestoredPullsTest {
     cluster.close();
   }
 
-  /** The other group began after the backup. */
+  /** It may have failed c after the backup, and that retry is gone. */
   @ParameterizedTest
-  @CsvSource({"g, 3", "g, 40", "later, 3", "later, 40"})
-  void aConsumerAtAnOffsetOfTheOldClusterIsLedToTheNewMessages(String group, long offset) {
-    var led = pull(group, "t", offset);
+  @ValueSource(longs = {3, 40})
+  void aConsumerThatHasReadOnContinuesAtItsGroupsCommit(long offset) {
+    send("d");
+
+    var led = pull("g", "t", offset);
+
+    assertEquals(2, next(led));
+    var repeated = pull("g", "t", next(led));
+    assertEquals(List.of("c"), bodies(repeated));
+    assertEquals(List.of("d"), bodies(pull("g", "t", next(repeated))));
+  }
+
+  @Test
+  void aCommitFromTheOldClusterDoesNotPassTheRestoredOne() {
+    var commit = Map.of("consumerGroup", "g", "topic", "t", "queueId", "0", "commitOffset", "40");
+
+    client.oneway(RequestCode.SET_OFFSET.number(), commit, new byte[0]);
+    cluster.advance(Duration.ofSeconds(2));
+
+    assertEquals(2, next(pull("g", "t", 40)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {3, 40})
+  void aConsumerOfAGroupThatBeganAfterTheBackupIsLedToTheNewMessages(long offset) {
+    var led = pull("later", "t", offset);
     send("d");
 
     assertEquals(ResponseCode.NOTHING_MATCHED.number(), led.code());
     assertEquals(3 + gap, next(led));
-    assertEquals(List.of("d"), bodies(pull(group, "t", next(led))));
+    assertEquals(List.of("d"), bodies(pull("later", "t", next(led))));
   }
 
   @Test
@@ -74,6 +97,8 @@ class RestoredPullsTest {
   @ValueSource(booleans = {true, false})
   void messagesOnBothSidesOfTheGapAreSentBack(boolean isOld) {
     send("d");
+    // The group continues at its commit.
+    pull("g", "t", 2);
     var failed =
         ReadMessage.all(ByteString.copyFrom(pull("g", "t", isOld ? 2 : 3 + gap).body())).getFirst();
 
