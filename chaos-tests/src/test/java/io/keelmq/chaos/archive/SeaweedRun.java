@@ -34,11 +34,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.DoublePredicate;
@@ -93,6 +95,7 @@ final class SeaweedRun {
         bed) {
       seaweed.start();
       theStoreKeepsItsContract();
+      theStoreTakesLargeObjectsInParts();
       bed.start(1, Testbed.DEADLINE);
       try {
         sendsContinueWhileUploadsFail();
@@ -128,6 +131,24 @@ final class SeaweedRun {
     settings.put("archive.s3.credentials", wrong.toString());
     try (ObjectStore refused = open(settings)) {
       assertFails(Kind.UNAVAILABLE, () -> refused.get("other/b", 0, 1));
+    }
+  }
+
+  private void theStoreTakesLargeObjectsInParts() throws IOException {
+    int partBytes = 5 << 20;
+    var large = new byte[2 * partBytes + 1];
+    new Random(1).nextBytes(large);
+    put("large/a", large);
+    assertEquals(large.length, store.size("large/a"));
+    assertArrayEquals(
+        Arrays.copyOfRange(large, partBytes - 2, partBytes + 2),
+        store.get("large/a", partBytes - 2, 4));
+
+    try (ObjectStore.Upload unfinished = store.upload("large/b")) {
+      unfinished.write(large);
+      assertEquals(List.of("large/a", "large/b.part"), store.list("large", ""));
+      store.delete("large/b.part");
+      assertEquals(List.of("large/a"), store.list("large", ""));
     }
   }
 
@@ -267,7 +288,7 @@ final class SeaweedRun {
     return store.list("other", after);
   }
 
-  private static ObjectStore open(Map<String, String> settings) {
+  static ObjectStore open(Map<String, String> settings) {
     List<String> arguments = settings.entrySet().stream().map(Object::toString).toList();
     return ArchiveOptions.of(Settings.parse(ArchiveOptions.KEYS, arguments), Map.of())
         .orElseThrow()

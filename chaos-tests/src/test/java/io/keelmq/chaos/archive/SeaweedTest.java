@@ -4,8 +4,11 @@ import io.keelmq.local.Distribution;
 import io.keelmq.local.Sandbox;
 import io.keelmq.sdk.CachedTool;
 import io.keelmq.sdk.Processes;
+import io.keelmq.sdk.RemotingJava;
+import io.keelmq.sdk.Toolchain;
 import io.keelmq.testing.MissingTools;
 import io.keelmq.testing.Tools;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,8 +23,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Goal: an archive on S3 costs no message, whatever happens to the store. Method: {@link
- * SeaweedRun} starts three brokers and a real SeaweedFS in a namespace that has only loopback.
+ * Goal: an archive on S3 costs no message, whatever happens to the store. Method: a program starts
+ * three brokers and a real SeaweedFS in a namespace that has only loopback.
  */
 @Tag("chaos")
 @Tag("system")
@@ -35,6 +38,24 @@ class SeaweedTest {
   @Test
   @Timeout(value = 2 * MINUTES, unit = TimeUnit.MINUTES)
   void nothingIsLostOrSkippedWhileTheStoreFails() throws Exception {
+    run(SeaweedRun.class);
+  }
+
+  /**
+   * The store has TLS. Push, POP and gRPC consumers of RocketMQ run from before the backup until
+   * after the loss of the cluster.
+   */
+  @Test
+  @Timeout(value = 2 * MINUTES, unit = TimeUnit.MINUTES)
+  void aBackupRestoresEveryMessageUnderRunningConsumers() throws Exception {
+    // The namespace cannot fetch the clients.
+    Files.write(folder.resolve(RestoreRun.REMOTING), RemotingJava.V5_5.program("Listening"));
+    Files.write(folder.resolve(RestoreRun.GRPC), Toolchain.JAVA.program("stuck"));
+
+    run(RestoreRun.class);
+  }
+
+  private void run(Class<?> steps) throws Exception {
     Optional<String> obstacle = Sandbox.obstacle();
     Tools.require(obstacle.isEmpty(), "root with iproute2 and nftables: " + obstacle.orElse(""));
 
@@ -49,7 +70,7 @@ class SeaweedTest {
             "-Dkeelmq.home=" + Distribution.find().home().toAbsolutePath(),
             "-cp",
             System.getProperty("java.class.path"),
-            SeaweedRun.class.getName(),
+            steps.getName(),
             CachedTool.folder("seaweedfs").toString(),
             folder.toString()));
   }

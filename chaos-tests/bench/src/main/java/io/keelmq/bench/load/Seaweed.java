@@ -12,6 +12,8 @@ import java.net.Proxy;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -21,6 +23,7 @@ import java.util.Map;
  */
 public final class Seaweed implements AutoCloseable {
   public static final int PORT = 8333;
+  private static final int TLS_PORT = 8443;
   public static final String SECRET = "secret-of-the-archive";
 
   /** The filer shows the bucket as a folder. */
@@ -38,6 +41,7 @@ public final class Seaweed implements AutoCloseable {
 
   private final Path program;
   private final Path folder;
+  private final List<String> tlsOptions = new ArrayList<>();
   private ChildProcess server;
 
   private Seaweed(Path program, Path folder) {
@@ -78,6 +82,20 @@ public final class Seaweed implements AutoCloseable {
         folder.resolve("credentials").toString());
   }
 
+  /**
+   * Lets it serve HTTPS too, from its next start.
+   *
+   * @return the {@link #settings} for that
+   */
+  public Map<String, String> useTls(Path certificate, Path key) {
+    tlsOptions.addAll(
+        List.of(
+            "-s3.port.https=" + TLS_PORT, "-s3.cert.file=" + certificate, "-s3.key.file=" + key));
+    var settings = new HashMap<>(settings(TLS_PORT));
+    settings.put("archive.s3.endpoint", "https://" + Node.HOST + ":" + TLS_PORT);
+    return settings;
+  }
+
   /** Returns when it stores data. It keeps the objects of an earlier start. */
   public void start() {
     var command =
@@ -95,6 +113,7 @@ public final class Seaweed implements AutoCloseable {
             // Alone, it needs no election.
             "-master.peers=none",
             "-volume.max=100");
+    command.command().addAll(tlsOptions);
     server = ChildProcess.start(command.directory(folder.toFile()), folder.resolve("weed.log"));
     if (!Waiting.until(Testbed.DEADLINE, () -> !server.isAlive() || works()) || !server.isAlive()) {
       throw new ClusterFailure("SeaweedFS has not started:\n" + server.tail());
