@@ -15,6 +15,7 @@ import io.keelmq.broker.replica.datadir.IdentityFile;
 import io.keelmq.broker.state.model.ConsumptionKind;
 import io.keelmq.broker.state.testing.TestCommands;
 import io.keelmq.common.BackupManifest;
+import io.keelmq.common.BackupObjects.StoreAccess;
 import io.keelmq.common.BackupRestorer;
 import io.keelmq.common.BackupRestorer.Layout;
 import io.keelmq.common.BackupRestorer.Member;
@@ -412,7 +413,11 @@ class RestoredFoldersTest {
     return List.of(new Member("n1", "127.0.0.1:10911", "127.0.0.1:8081"));
   }
 
-  private static BackupRestorer.Layout layout(List<BackupRestorer.Member> members) {
-    return new BackupRestorer.Layout(members, Map.of(), Set.of());
+  /** It names the store of the tests that have an archive. */
+  private BackupRestorer.Layout layout(List<BackupRestorer.Member> members) {
+    var store =
+        new StoreAccess(Map.of("archive.url", "file://" + folder.resolve("bucket")), Map.of());
+    return new BackupRestorer.Layout(
+        members, Map.of(), Set.of(), new BackupRestorer.ArchiveUse(store, false, _ -> {}));
   }
 }

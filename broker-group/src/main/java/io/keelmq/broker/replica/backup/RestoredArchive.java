@@ -93,10 +93,7 @@ public record RestoredArchive(Path backup, BackupManifest manifest, RocksTables 
   private void change(ChangeArchive.Builder change) {
     change.setVersion(new ArchiveRows(rows).head().version());
     require(ArchiveRows.change(rows, lastEntry(), change.build()));
-    rows.commit();
-    if (rows.flushDue()) {
-      rows.flushAndWait();
-    }
+    rows.commitWithoutLog();
   }
 
   private LogEntryInfo lastEntry() {

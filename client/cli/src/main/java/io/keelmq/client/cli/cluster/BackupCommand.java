@@ -410,17 +410,22 @@ public final class BackupCommand extends ParentCommand {
       }
     }
 
+    /** The objects in the store are checked after the files. */
+    private static String progressOf(BackupManifest manifest, long checkedBytes) {
+      long fileBytes = manifest.bytes();
+      String amount =
+          checkedBytes <= fileBytes
+              ? Sizes.text(checkedBytes) + " of " + Sizes.text(fileBytes)
+              : Sizes.text(checkedBytes - fileBytes) + " of the archive";
+      return "group " + manifest.brokerGroup() + ": " + amount + " checked";
+    }
+
     private boolean verify(Path backup) throws IOException {
       BackupManifest manifest = BackupManifest.read(backup);
       var checked = new AtomicLong();
       List<String> flaws;
       Optional<Report> report = Optional.empty();
-      var progress =
-          ProgressLine.start(
-              console(),
-              () ->
-                  "group %s: %s checked"
-                      .formatted(manifest.brokerGroup(), Sizes.text(checked.get())));
+      var progress = ProgressLine.start(console(), () -> progressOf(manifest, checked.get()));
       try (progress) {
         flaws = manifest.flaws(backup, checked::addAndGet);
         // Damaged rows cannot say which objects they need.
