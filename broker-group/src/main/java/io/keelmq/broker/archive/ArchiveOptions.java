@@ -56,7 +56,7 @@ public record ArchiveOptions(
           Settings.key(
               GRACE,
               "1d",
-              "How long an object stays when no message needs it. Older backups may lack archived messages."),
+              "How long an object stays when no message needs it. A backup keeps its objects for longer."),
           Settings.key(
               ENDPOINT, "", "URL of the S3 service, such as https://s3.eu-west-1.amazonaws.com."),
           Settings.key(REGION, "us-east-1", "Region of the bucket."),
