@@ -2,6 +2,7 @@ package io.keelmq.broker.serve.admin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.common.collect.Iterables;
 import io.grpc.StatusRuntimeException;
@@ -47,7 +48,7 @@ class ArchiveServiceTest {
     changeArchive(2);
     keep(forAWeek());
     assertEquals(List.of(1L, 2L), List.of(hold().getFromVersion(), hold().getToVersion()));
-    assertEquals(WEEK_MILLIS, hold().getKeepMillis(), 1_000);
+    assertTrue(Math.abs(WEEK_MILLIS - hold().getKeepMillis()) < 1_000, hold()::toString);
 
     keep(forAWeek().clearUntilMillis());
     keep(forAWeek().clearUntilMillis());

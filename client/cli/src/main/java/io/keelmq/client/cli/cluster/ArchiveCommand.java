@@ -144,7 +144,7 @@ public final class ArchiveCommand extends ParentCommand {
     }
   }
 
-  private record Verified(long objects, long bytes, List<VerifyArchiveResponse.Object> damaged) {
+  record Verified(long objects, long bytes, List<VerifyArchiveResponse.Object> damaged) {
     long lostMessages() {
       return damaged.stream().mapToLong(object -> object.getLoss().getMessages()).sum();
     }

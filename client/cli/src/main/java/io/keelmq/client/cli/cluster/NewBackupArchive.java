@@ -66,7 +66,7 @@ final class NewBackupArchive {
         // A replica that lags behind still counts the objects that the leader has copied.
         .max(
             Comparator.comparing((ArchiveStatus status) -> !status.getUrl().isEmpty())
-                .thenComparing(ArchiveStatus::getInheritedObjects))
+                .thenComparingLong(ArchiveStatus::getInheritedObjects))
         .map(status ->
             new NewBackupArchive(
                 choice,
