@@ -80,7 +80,7 @@ class RestoredClientsTest {
 
       awaitCommits();
       assertEquals(
-          100 * GROUPS.size(),
+          100L * GROUPS.size(),
           programs.lines().stream().filter(line -> line.contains(" got old-")).count());
       assertEquals(100, consumed.stream().filter(body -> body.startsWith("old-")).count());
       assertEquals(184, read.size());

@@ -93,7 +93,7 @@ class TimeKeeperTest {
   }
 
   @Test
-  void aRestoreWaitsForTheFeatureLevel() {
+  void theTimeSinceAnOldBackupWaitsForItsConfirmation() {
     create(6);
     stopFor(Duration.ofMinutes(30));
     group.restore();
@@ -178,7 +178,6 @@ class TimeKeeperTest {
   }
 
   private long retained() {
-    var bounds = group.view.bounds(group.view.topic("t").orElseThrow().id(), 0);
-    return bounds.endOffset() - bounds.firstOffset();
+    return group.view.countMessages(group.view.topic("t").orElseThrow().id(), 0, 0, Long.MAX_VALUE);
   }
 }
