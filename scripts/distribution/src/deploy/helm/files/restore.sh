@@ -4,9 +4,9 @@ set -euo pipefail
 node=$RELEASE-0
 cd /var/lib/keelmq
 rm -rf restored
-mapfile -t store < <(printf %s "$STORE")
-if [[ $ALLOW_MISSING == true ]]; then store+=(--allow-missing); fi
-keelmq backup restore "$(readlink -f "/backups/$BACKUP")" --to restored "${store[@]}" \
+mapfile -t options < <(printf %s "$STORE")
+if [[ $ALLOW_MISSING == true ]]; then options+=(--allow-missing); fi
+keelmq backup restore "$(readlink -f "/backups/$BACKUP")" --to restored "${options[@]}" \
   --member "$node=$node.$RELEASE.$NAMESPACE.svc:10911,$node.$NAMESPACE.svc:8081"
 # This fails if the volume has data.
 mv -T "restored/$node" data
