@@ -159,12 +159,12 @@ final class OneReplica extends LoneReplica {
     require("deleted from the log", () -> replica().log().isArchived(index));
   }
 
-  /** Waits until the store has exactly the objects that the rows need. */
+  /** Waits until the store has exactly the objects that the rows need, a marker and a token. */
   void awaitNoOrphans(Path bucket) {
     File own = bucket.resolve(plan.clusterId()).resolve(plan.brokerGroup()).toFile();
     require(
         "without orphans",
-        () -> own.list().length == replica().archiveStatus().orElseThrow().getObjects());
+        () -> own.list().length == replica().archiveStatus().orElseThrow().getObjects() + 2);
   }
 
   private void require(String what, BooleanSupplier condition) {

@@ -132,7 +132,7 @@ final class ReplicaScript {
       for (int number = 1; number <= PASSING_EACH; number++) {
         one.sendPassing(number);
       }
-      one.raiseTo(Feature.ARCHIVE);
+      one.raiseTo(Feature.PROVED_STORE);
       one.sendToArchive(KEPT + 1);
       one.deletePassing();
       Waiting.pause(OneReplica.DEADLINE);

@@ -135,8 +135,9 @@ class FullDiskArchiveTest {
         .thenRun(() -> unread.add(ByteBuffer.wrap(body).hashCode()));
   }
 
+  /** The delayed messages may become due while it reads. */
   private void readAll(KeelClient client) {
-    try (var reader = client.reader(TOPIC).from(StartAt.earliest()).open()) {
+    try (var reader = client.reader(TOPIC).from(StartAt.earliest()).follow(true).open()) {
       Progress.untilEquals(
           0,
           () -> {
